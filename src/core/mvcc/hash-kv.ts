@@ -55,10 +55,8 @@ export function hashRows(
 }
 
 function hasTombstoneAt({ index }: StoreState, revision: number): boolean {
-  const { chains } = index
   for (let slot = 0; slot < index.slotEnd; slot++) {
-    const link = chains.find(index.head(slot), revision)
-    if (link !== 0 && chains.main(link) === revision && chains.isTombstone(link)) return true
+    if (index.hasTombstoneAt(slot, revision)) return true
   }
   return false
 }

@@ -43,7 +43,7 @@ export class LiveBytes {
   of(key: string): number {
     const { index } = this.#state
     const slot = index.slotOf(key)
-    return slot === NO_SLOT || !index.isLive(slot) ? 0 : index.chains.rowBytes(index.head(slot))
+    return slot === NO_SLOT ? 0 : index.chains.rowBytes(index.liveLink(slot))
   }
 
   /**
@@ -54,12 +54,12 @@ export class LiveBytes {
     const { index, attachments } = this.#state
     const slot = index.slotOf(key)
     if (slot === NO_SLOT || !index.isLive(slot)) return 0
-    const head = index.head(slot)
+    const link = index.liveLink(slot)
     const oldLease = attachments.leaseOf(key)
     const leaseBytes = leaseFieldBytes(lease ?? oldLease)
     if (valueBytes === undefined)
-      return index.chains.rowBytes(head) - leaseFieldBytes(oldLease) + leaseBytes
-    const counters = [index.createRevision(slot), index.chains.main(head), index.version(slot)]
+      return index.chains.rowBytes(link) - leaseFieldBytes(oldLease) + leaseBytes
+    const counters = [index.createRevision(slot), index.chains.main(link), index.version(slot)]
     const counterBytes = counters.reduce((sum, counter) => sum + numberFieldBytes(counter), 0)
     return bytesFieldBytes(key.length) + counterBytes + bytesFieldBytes(valueBytes) + leaseBytes
   }
@@ -67,13 +67,8 @@ export class LiveBytes {
   /** Size of the event's key before the event; 0 if it was not live. Call right after the event. */
   before({ key, modRevision, sub }: StoreEvent): number {
     const { index } = this.#state
-    const { chains } = index
     const slot = index.slotOf(key)
-    let link = slot === NO_SLOT ? 0 : index.head(slot)
-    const isLater = (): boolean => chains.main(link) > modRevision || chains.sub(link) >= sub
-    // A transaction can delete a range and put a key of it.
-    while (link !== 0 && chains.main(link) >= modRevision && isLater()) link = chains.previous(link)
-    return link === 0 || chains.isTombstone(link) ? 0 : chains.rowBytes(link)
+    return slot === NO_SLOT ? 0 : index.chains.rowBytes(index.visibleAt(slot, modRevision, sub))
   }
 
   /**
@@ -81,7 +76,6 @@ export class LiveBytes {
    */
   within(start: string, end: string, rowsMax: number): LiveRange {
     const { index } = this.#state
-    const { chains } = index
     let [bytes, keys, historyBytes, rows] = [0, 0, 0, 0]
     let next: string | undefined
     index.walk(start, endBound(end), (key, slot) => {
@@ -89,16 +83,13 @@ export class LiveBytes {
         next = key
         return false
       }
-      const head = index.head(slot)
       if (index.isLive(slot)) {
-        bytes += chains.rowBytes(head)
+        bytes += index.chains.rowBytes(index.liveLink(slot))
         keys++
       }
-      rows++
-      for (let link = chains.previous(head); link !== 0; link = chains.previous(link)) {
-        if (!chains.isTombstone(link)) historyBytes += chains.rowBytes(link)
-        rows++
-      }
+      const history = index.historyOf(slot)
+      rows += history.rowCount
+      historyBytes += history.bytes
       return true
     })
     return { bytes, keys, historyBytes, next }
@@ -122,7 +113,7 @@ export class LiveBytes {
         next = key
         return false
       }
-      if (index.isLive(slot)) onKey(key, index.chains.rowBytes(index.head(slot)))
+      if (index.isLive(slot)) onKey(key, index.chains.rowBytes(index.liveLink(slot)))
       return true
     })
     return next

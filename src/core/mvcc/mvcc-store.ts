@@ -137,7 +137,7 @@ export class MvccStore implements RestoreTarget {
 
   /** Revisions that the index holds, tombstones included. */
   get revisionCount(): number {
-    return this.#state.index.chains.count
+    return this.#state.index.revisionCount
   }
 
   /** Restores one row of bucket `key`. Rows arrive in revision order, before `finishRestore`. */

@@ -20,25 +20,41 @@ export interface FoundKeys {
 /** Live keys in ascending order, each with its slot. */
 export interface LiveKeys {
   readonly keys: readonly string[]
-  readonly slots: readonly number[]
+  readonly slots: Uint32Array
 }
+
+/** Describes the row of a link. Only the index can tell whether that row is visible. */
+type Links = Pick<RevisionChains, 'main' | 'sub' | 'revisionsOf' | 'rowBytes' | 'isTombstone'>
 
 /**
  * The in-memory index from keys to their revisions (etcd's treeIndex). Each key has a slot, a small
  * integer that indexes the columns with its metadata. A key with one revision costs its string, an
  * entry in the hash table and in the tree, and 48 bytes of columns.
+ *
+ * A deletion allocates nothing here. The tombstone stays in the key's own columns, and gets a link
+ * only when the key is put again or compacted. A chain alone therefore does not show that its key
+ * was deleted, so no other class may follow one.
  */
 export class KeyIndex {
-  readonly chains = new RevisionChains()
+  readonly #chains = new RevisionChains()
+  readonly chains: Links = this.#chains
   readonly #keys: string[] = []
   readonly #slots: SlotTable
   /** The newest link of the key's chain; 0 = the slot is free. */
   readonly #head = new WordColumn()
-  /** Create revision and version of a live key; 0 if its newest revision is a tombstone. */
+  /**
+   * | slot                     | `#created`         | `#version`        |
+   * | live key                 | create revision    | version           |
+   * | tombstone without a link | main revision      | -1 - sub revision |
+   * | tombstone with a link    | unused             | 0                 |
+   * | free                     | the next free slot | 0                 |
+   */
   readonly #created = new CounterColumn()
   readonly #version = new CounterColumn()
-  readonly #ordered = new KeyTree((slot) => this.#version.get(slot) !== 0)
-  readonly #freeSlots: number[] = []
+  readonly #ordered = new KeyTree((slot) => this.isLive(slot))
+  #freeSlot = NO_SLOT
+  /** Number of tombstones without a link. */
+  #unlinkedCount = 0
   readonly #liveness = new LivenessLog()
   #firstRewriteMain = 0
 
@@ -56,6 +72,11 @@ export class KeyIndex {
     return this.#ordered.liveCount
   }
 
+  /** Number of revisions, tombstones included. */
+  get revisionCount(): number {
+    return this.#chains.count + this.#unlinkedCount
+  }
+
   /** Exclusive upper bound of the slots. */
   get slotEnd(): number {
     return this.#keys.length
@@ -70,26 +91,54 @@ export class KeyIndex {
   }
 
   isLive(slot: number): boolean {
-    return this.#version.get(slot) !== 0
+    return this.#version.get(slot) > 0
   }
 
+  /** 0 if the key is not live. */
   createRevision(slot: number): number {
-    return this.#created.get(slot)
+    return this.isLive(slot) ? this.#created.get(slot) : 0
   }
 
+  /** 0 if the key is not live. */
   version(slot: number): number {
-    return this.#version.get(slot)
+    return Math.max(0, this.#version.get(slot))
   }
 
-  /** The newest link of the key; 0 = the slot is free. */
-  head(slot: number): number {
-    return this.#head.get(slot)
+  /** The link of the key's newest revision; 0 if the key is not live. */
+  liveLink(slot: number): number {
+    return this.isLive(slot) ? this.#head.get(slot) : 0
   }
 
-  /** The link of the revision that is visible at `main`; 0 if the key is not live there. */
-  visibleAt(slot: number, main: number): number {
-    const link = this.chains.find(this.#head.get(slot), main)
-    return link === 0 || this.chains.isTombstone(link) ? 0 : link
+  /**
+   * The link of the revision that is visible at `main`, or after its first `subEnd` changes; 0 if
+   * the key is not live there.
+   */
+  visibleAt(slot: number, main: number, subEnd = Number.POSITIVE_INFINITY): number {
+    if (this.#isUnlinkedBefore(slot, main, subEnd)) return 0
+    const chains = this.#chains
+    let link = chains.find(this.#head.get(slot), main)
+    while (link !== 0 && chains.sub(link) >= subEnd && chains.main(link) === main)
+      link = chains.previous(link)
+    return chains.isTombstone(link) ? 0 : link
+  }
+
+  /** Whether the key's last change in revision `main` is a deletion. */
+  hasTombstoneAt(slot: number, main: number): boolean {
+    if (this.#isUnlinkedBefore(slot, main + 1, 0)) return this.#created.get(slot) === main
+    const link = this.#chains.find(this.#head.get(slot), main)
+    return this.#chains.isTombstone(link) && this.#chains.main(link) === main
+  }
+
+  /** The number of the key's rows, and the size of its overwritten and deleted values. */
+  historyOf(slot: number): { readonly rowCount: number; readonly bytes: number } {
+    const chains = this.#chains
+    let rowCount = this.#version.get(slot) < 0 ? 1 : 0
+    let bytes = -chains.rowBytes(this.liveLink(slot))
+    for (let link = this.#head.get(slot); link !== 0; link = chains.previous(link)) {
+      if (!chains.isTombstone(link)) bytes += chains.rowBytes(link)
+      rowCount++
+    }
+    return { rowCount, bytes }
   }
 
   /**
@@ -98,8 +147,9 @@ export class KeyIndex {
   put(key: string, main: number, sub: number): number {
     const slot = this.#slots.get(key)
     if (slot === NO_SLOT) return this.#add(key, main, sub)
+    this.#linkTombstone(slot)
     const version = this.#version.get(slot)
-    this.#head.set(slot, this.chains.push(this.#head.get(slot), main, sub, false))
+    this.#head.set(slot, this.#chains.push(this.#head.get(slot), main, sub, false))
     if (version === 0) this.#created.set(slot, main)
     this.#version.set(slot, version + 1)
     if (version !== 0) return slot
@@ -108,17 +158,14 @@ export class KeyIndex {
     return slot
   }
 
-  /** Records the value size of the key's newest row. */
+  /** Records the value size of the row that was just put. */
   setRowBytes(slot: number, bytes: number): void {
-    this.chains.setRowBytes(this.#head.get(slot), bytes)
+    this.#chains.setRowBytes(this.#head.get(slot), bytes)
   }
 
   /** Records the deletion of a live key. */
   delete(slot: number, main: number, sub: number): void {
-    invariant(this.#version.get(slot) !== 0, 'only a live key can be deleted')
-    this.#head.set(slot, this.chains.push(this.#head.get(slot), main, sub, true))
-    this.#created.set(slot, 0)
-    this.#version.set(slot, 0)
+    this.#markDeleted(slot, main, sub)
     this.#ordered.addLive(this.keyOf(slot), -1)
     this.#liveness.add(slot, main, false)
   }
@@ -127,7 +174,9 @@ export class KeyIndex {
   liveKeys(start: string, end: string | undefined): LiveKeys {
     // Arrays that grow would take three times the memory, and a deletion may have little.
     const keys = new Array<string>(this.countLive(start, end))
-    return { keys, slots: this.#ordered.liveSlots(start, end, Number.POSITIVE_INFINITY, keys) }
+    const slots = new Uint32Array(keys.length)
+    this.#ordered.findLive(start, end, keys.length, slots, keys)
+    return { keys, slots }
   }
 
   /**
@@ -136,22 +185,11 @@ export class KeyIndex {
    */
   deleteMany({ keys, slots }: LiveKeys, main: number, sub: number): number {
     this.#ordered.endLive(keys)
-    // In the order of the slots, memory is read sequentially, which is several times as fast.
-    const count = slots.length
-    const order = new Float64Array(count)
-    for (let at = 0; at < count; at++) order[at] = (slots[at] as number) * count + at
     let totalBytes = 0
-    for (const item of order.sort()) {
-      const slot = Math.floor(item / count)
-      invariant(this.#version.get(slot) !== 0, 'only a live key can be deleted')
-      const link = this.chains.push(this.#head.get(slot), main, sub + item - slot * count, true)
-      const bytes = tombstoneBytes(this.keyOf(slot))
-      this.chains.setRowBytes(link, bytes)
-      totalBytes += bytes
-      this.#head.set(slot, link)
-      this.#created.set(slot, 0)
-      this.#version.set(slot, 0)
-      this.#liveness.add(slot, main, false)
+    for (let at = 0; at < slots.length; at++) {
+      totalBytes += tombstoneBytes(keys[at] as string)
+      this.#markDeleted(slots[at] as number, main, sub + at)
+      this.#liveness.add(slots[at] as number, main, false)
     }
     return totalBytes
   }
@@ -172,13 +210,17 @@ export class KeyIndex {
     const slot = isNew ? this.#takeSlot(key) : found
     if (isNew) this.#slots.addLastLookup(slot)
     else if (this.#firstRewriteMain === 0) this.#firstRewriteMain = row.main
-    const isTombstone = row.version === 0
-    const head = isNew ? 0 : this.#head.get(slot)
-    this.#head.set(slot, this.chains.push(head, row.main, row.sub, isTombstone))
-    this.setRowBytes(slot, row.bytes)
-    this.#created.set(slot, isTombstone ? 0 : row.createRevision)
-    this.#version.set(slot, row.version)
     this.#liveness.skipTo(row.main)
+    const isTombstone = row.version === 0
+    if (isTombstone && this.isLive(slot) && row.bytes === tombstoneBytes(key)) {
+      this.#markDeleted(slot, row.main, row.sub)
+      return
+    }
+    this.#linkTombstone(slot)
+    this.#head.set(slot, this.#chains.push(this.#head.get(slot), row.main, row.sub, isTombstone))
+    this.setRowBytes(slot, row.bytes)
+    this.#created.set(slot, row.createRevision)
+    this.#version.set(slot, row.version)
   }
 
   /**
@@ -187,7 +229,7 @@ export class KeyIndex {
   endRestore(): void {
     const keys = new KeyTreeBuilder()
     for (const slot of sortedSlots(this.#keys)) {
-      keys.append(this.keyOf(slot), slot, this.#version.get(slot) !== 0)
+      keys.append(this.keyOf(slot), slot, this.isLive(slot))
     }
     this.#ordered.build(keys)
   }
@@ -220,7 +262,8 @@ export class KeyIndex {
 
   /** The first `max` live keys of [start, end), in order, each with its newest link. */
   newest(start: string, end: string | undefined, max: number): FoundKeys {
-    const slots = this.#ordered.liveSlots(start, end, max)
+    const slots: number[] = []
+    this.#ordered.findLive(start, end, max, slots)
     return { slots, links: this.#head.getAll(slots) }
   }
 
@@ -257,29 +300,58 @@ export class KeyIndex {
    * RevisionChains.truncate.
    */
   compactSlot(slot: number, options: TruncateOptions, visit: (link: number) => void): void {
+    // The link that this frees serves the next key's tombstone, so the chains do not grow.
+    if (this.#isUnlinkedBefore(slot, options.main + 1, 0)) this.#linkTombstone(slot)
     const head = this.#head.get(slot)
     if (head === 0) return
-    const isSettled = this.chains.previous(head) === 0 && !this.chains.isTombstone(head)
+    const isSettled = this.#chains.previous(head) === 0 && !this.#chains.isTombstone(head)
     if (isSettled) return
-    const rest = this.chains.truncate(head, options, visit)
+    const rest = this.#chains.truncate(head, options, visit)
     this.#head.set(slot, rest)
     if (rest !== 0) return
     const key = this.keyOf(slot)
     this.#ordered.remove(key)
     this.#slots.delete(key)
     this.#keys[slot] = ''
-    this.#freeSlots.push(slot)
+    this.#created.set(slot, this.#freeSlot)
+    this.#freeSlot = slot
   }
 
   /** Whether the key in this slot has a row at or before `main`. */
   hasRowAt(slot: number, main: number): boolean {
-    return this.chains.find(this.#head.get(slot), main) !== 0
+    return this.#chains.find(this.#head.get(slot), main) !== 0
+  }
+
+  #markDeleted(slot: number, main: number, sub: number): void {
+    invariant(this.isLive(slot), 'only a live key can be deleted')
+    this.#created.set(slot, main)
+    this.#version.set(slot, -1 - sub)
+    this.#unlinkedCount++
+  }
+
+  /** Whether the key has a tombstone without a link that is older than a revision. */
+  #isUnlinkedBefore(slot: number, main: number, sub: number): boolean {
+    const version = this.#version.get(slot)
+    if (version >= 0) return false
+    const own = this.#created.get(slot)
+    return own < main || (own === main && -1 - version < sub)
+  }
+
+  /** Moves the key's tombstone into its chain, if it has one without a link. */
+  #linkTombstone(slot: number): void {
+    const version = this.#version.get(slot)
+    if (version >= 0) return
+    const main = this.#created.get(slot)
+    this.#head.set(slot, this.#chains.push(this.#head.get(slot), main, -1 - version, true))
+    this.setRowBytes(slot, tombstoneBytes(this.keyOf(slot)))
+    this.#version.set(slot, 0)
+    this.#unlinkedCount--
   }
 
   #add(key: string, main: number, sub: number): number {
     const slot = this.#takeSlot(key)
     this.#slots.addLastLookup(slot)
-    this.#head.set(slot, this.chains.push(0, main, sub, false))
+    this.#head.set(slot, this.#chains.push(0, main, sub, false))
     this.#created.set(slot, main)
     this.#version.set(slot, 1)
     this.#ordered.insert(key, slot)
@@ -288,7 +360,8 @@ export class KeyIndex {
   }
 
   #takeSlot(key: string): number {
-    const slot = this.#freeSlots.pop() ?? this.#keys.length
+    const slot = this.#freeSlot === NO_SLOT ? this.#keys.length : this.#freeSlot
+    if (slot === this.#freeSlot) this.#freeSlot = this.#created.get(slot)
     this.#keys[slot] = key
     return slot
   }

@@ -87,11 +87,16 @@ export class KeyTree {
   }
 
   /**
-   * The slots of the first `max` live keys of [start, end), in order. Writes the keys into
-   * `foundKeys`, which is empty or has their number as its length.
+   * Writes the slots of the first `max` live keys of [start, end) into `found`, in order, and the
+   * keys into `foundKeys`.
    */
-  liveSlots(start: string, end: string | undefined, max: number, foundKeys?: string[]): number[] {
-    const found = foundKeys === undefined ? [] : new Array<number>(foundKeys.length)
+  findLive(
+    start: string,
+    end: string | undefined,
+    max: number,
+    found: number[] | Uint32Array,
+    foundKeys?: string[],
+  ): void {
     let count = 0
     let node = this.#root
     while (node.kind === 'inner') node = childOf(node, childIndex(node.lows, start))
@@ -110,7 +115,6 @@ export class KeyTree {
       if (!isLeafInRange || count >= max) break
       leaf = leaf.next
     }
-    return found
   }
 
   /**

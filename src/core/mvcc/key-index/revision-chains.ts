@@ -49,7 +49,7 @@ export class RevisionChains {
   #used = 0
   #count = 0
 
-  /** Number of links in use, which is the number of revisions in the index. */
+  /** Number of links in use. */
   get count(): number {
     return this.#count
   }
@@ -124,12 +124,6 @@ export class RevisionChains {
       link = jump !== 0 && this.main(jump) > main ? jump : this.#word(link, PREVIOUS)
     }
     return link
-  }
-
-  /** Whether a link is older than a revision. */
-  isBefore(link: number, main: number, sub: number): boolean {
-    const own = this.main(link)
-    return own < main || (own === main && this.sub(link) < sub)
   }
 
   /**

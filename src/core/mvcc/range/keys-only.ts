@@ -24,7 +24,7 @@ export const isIndexed = (
   { index, hasLostLeases }: StoreState,
   slot: number,
   link: number,
-): boolean => index.head(slot) === link && !hasLostLeases
+): boolean => index.liveLink(slot) === link && !hasLostLeases
 
 /**
  * Encodes KeyValues without values, from the index alone; undefined for those that it lacks.
@@ -65,7 +65,7 @@ function writeKeyOnly({ attachments, index }: StoreState, slot: number): void {
   buffer[at++] = CREATE_REVISION
   at = writeCounter(buffer, at, index.createRevision(slot))
   buffer[at++] = MOD_REVISION
-  at = writeCounter(buffer, at, index.chains.main(index.head(slot)))
+  at = writeCounter(buffer, at, index.chains.main(index.liveLink(slot)))
   buffer[at++] = VERSION
   writer.position = writeCounter(buffer, at, index.version(slot))
   const lease = attachments.leaseOf(key)

@@ -14,7 +14,7 @@ import {
   type RangeQuery,
   type ReadFailure,
 } from './range-query.js'
-import { type ReadPosition, revisionToHold, visibleLink } from './read-position.js'
+import { type ReadPosition, revisionToHold } from './read-position.js'
 
 /** Keys visited in one step, which blocks the event loop for less than 1 ms. */
 const KEYS_PER_CHUNK = 2000
@@ -160,7 +160,7 @@ export class RangeCursor {
         stoppedAt = key
         return false
       }
-      const link = visibleLink(index, slot, this.#position)
+      const link = index.visibleAt(slot, this.#position.main, this.#position.subEnd)
       if (link === 0) return true
       if (this.#returned < this.#limit) {
         bytes += bytesToRead(state, slot, link, this.#isKeysOnly)

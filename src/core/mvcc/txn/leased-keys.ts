@@ -16,16 +16,22 @@ export interface LeaseKeys {
   readonly last: string
 }
 
+/** A walk of the index. It is valid for the keys `of` a lease, at one revision. */
+interface Walk extends LiveKeys {
+  readonly of: LeaseKeys['keys']
+  readonly revision: number
+  readonly keys: string[]
+  foundCount: number
+  next: string
+}
+
 /**
  * Orders the keys of a lease for its revoke. Sorting many keys would block the event loop, so they
  * are picked from the index in steps, before the revoke is applied.
  */
 export class LeasedKeys {
   readonly #state: StoreState
-  /** The walk so far. It is valid for these keys at this revision. */
-  #walk:
-    | { of: LeaseKeys['keys']; revision: number; next: string; keys: string[]; slots: number[] }
-    | undefined
+  #walk: Walk | undefined
 
   constructor(state: StoreState) {
     this.#state = state
@@ -40,7 +46,9 @@ export class LeasedKeys {
     const end = `${lease.last}\0`
     if (index.countLive(lease.first, end) > size * WALKED_PER_KEY_MAX) return true
     if (this.#walk?.of !== lease.keys || this.#walk.revision !== revision) {
-      this.#walk = { of: lease.keys, revision, next: lease.first, keys: [], slots: [] }
+      // Arrays that grow would take three times the memory.
+      const [keys, slots] = [new Array<string>(size), new Uint32Array(size)]
+      this.#walk = { of: lease.keys, revision, keys, slots, foundCount: 0, next: lease.first }
     }
     const walk = this.#walk
     let visitedCount = 0
@@ -49,8 +57,8 @@ export class LeasedKeys {
       walk.next = key
       isDone = visitedCount++ < stepKeysMax
       if (isDone && lease.keys.has(key)) {
-        walk.keys.push(key)
-        walk.slots.push(slot)
+        walk.keys[walk.foundCount] = key
+        walk.slots[walk.foundCount++] = slot
       }
       return isDone
     })
@@ -64,11 +72,15 @@ export class LeasedKeys {
     const walk = this.#walk
     this.#walk = undefined
     const isCurrent = walk?.of === lease.keys && walk.revision === currentRevision
-    if (isCurrent && walk.keys.length === lease.keys.size) return walk
+    if (isCurrent && walk.foundCount === lease.keys.size) return walk
     const unsorted = [...lease.keys]
-    const keys = Array.from(sortedSlots(unsorted), (at) => unsorted[at] as string)
-    const slots = keys.map((key) => index.slotOf(key))
-    invariant(!slots.includes(NO_SLOT), 'every attached key exists until its lease is revoked')
+    const keys = new Array<string>(unsorted.length)
+    const slots = sortedSlots(unsorted).map((from, at) => {
+      keys[at] = unsorted[from] as string
+      const slot = index.slotOf(keys[at])
+      invariant(slot !== NO_SLOT, 'every attached key exists until its lease is revoked')
+      return slot
+    })
     return { keys, slots }
   }
 }

@@ -100,7 +100,7 @@ export class Comparisons {
     const { index } = this.#state
     const { target } = compare
     if (target === 'MOD') return index.chains.main(link) - (compare.modRevision ?? 0)
-    if (index.head(slot) !== link) return undefined
+    if (index.liveLink(slot) !== link) return undefined
     if (target === 'VERSION') return index.version(slot) - (compare.version ?? 0)
     if (target === 'CREATE') return index.createRevision(slot) - (compare.createRevision ?? 0)
     return undefined

@@ -179,9 +179,7 @@ export class WriteTransaction {
     const main = this.beginRevision + 1
     const sub = this.changeCount
     index.delete(slot, main, sub)
-    const row = encodeTombstone(key)
-    index.setRowBytes(slot, row.length)
-    rows.appendRow(main, sub, true, row)
+    rows.appendRow(main, sub, true, encodeTombstone(key))
     this.#add(deleteEvent(key, { main, sub }))
     const lease = attachments.leaseOf(key)
     if (lease !== NO_LEASE) attachments.detach(lease, key)

@@ -2,6 +2,7 @@
 // rows, and drops compacted keys. Method: write, restore and compact a few keys.
 import { expect, test, vi } from 'vitest'
 import { KeyIndex, NO_SLOT } from '../../../../src/core/mvcc/key-index/key-index.js'
+import type { RevisionChains } from '../../../../src/core/mvcc/key-index/revision-chains.js'
 
 function emptyIndex(): KeyIndex {
   const index = new KeyIndex()
@@ -45,7 +46,7 @@ test('a fully compacted key is removed, and its slot is reused', () => {
   const index = emptyIndex()
   const [gone = 0, stays = 0] = ['a', 'b'].map((key, sub) => index.put(key, 2, sub))
   index.delete(gone, 3, 0)
-  const cuts = vi.spyOn(index.chains, 'truncate')
+  const cuts = vi.spyOn(index.chains as RevisionChains, 'truncate')
   for (const slot of [gone, gone, stays])
     index.compactSlot(slot, { main: 4, keepsTombstone: true }, () => undefined)
   // Neither a free slot nor a key with one revision needs a truncation.
@@ -82,7 +83,8 @@ test('restored rows delete, recreate and add keys', () => {
   }
   index.endRestore()
   expect(shown(index)).toEqual([['a 0/0', 'b 0/0', 'c 2/1', 'd 2/2', 'e 0/0', 'z 2/1'], 3])
-  expect([index.firstRewriteMain, index.chains.rowBytes(index.head(index.slotOf('z')))]).toEqual([
-    5, 9,
-  ])
+  expect([
+    index.firstRewriteMain,
+    index.chains.rowBytes(index.liveLink(index.slotOf('z'))),
+  ]).toEqual([5, 9])
 })

@@ -66,7 +66,8 @@ function check(order: Order, count: number, salt: number): void {
   // A range deletion, after which some keys are recreated.
   const [from, until] = [count >>> 2, (count >>> 1) + (salt % 40)]
   const keys: string[] = []
-  const gone = tree.liveSlots(name(from), name(until), count, keys)
+  const gone: number[] = []
+  tree.findLive(name(from), name(until), count, gone, keys)
   tree.endLive(keys)
   const lived = [...live].filter((at) => at >= from && at < until)
   expect(gone).toEqual(lived.sort((a, b) => a - b))

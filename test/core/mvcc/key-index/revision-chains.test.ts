@@ -32,22 +32,6 @@ test('links beyond the first 32,768 keep all their fields', () => {
   }
 })
 
-test('links are ordered by main revision, then by sub-revision', () => {
-  const { chains, head } = chainOf('5.2')
-  const asked = [
-    [4, 9],
-    [5, 2],
-    [5, 3],
-    [6, 0],
-  ] as const
-  expect(asked.map(([main, sub]) => chains.isBefore(head, main, sub))).toEqual([
-    false,
-    false,
-    true,
-    true,
-  ])
-})
-
 describe('in a chain of 4,000 revisions', () => {
   const long = () => chainOf(Array.from({ length: 4000 }, (_, at) => `${at + 1}.0`).join(' '))
 

@@ -46,6 +46,12 @@ const childrenOf = (node: Node | undefined) => (node?.kind === 'inner' ? node.ch
 const widths = (node: Node | undefined): number[] =>
   childrenOf(node).map((child) => (child.kind === 'leaf' ? child.keys : child.children).length)
 
+function liveSlots(tree: KeyTree, start: string, end: string | undefined, max: number): number[] {
+  const slots: number[] = []
+  tree.findLive(start, end, max, slots)
+  return slots
+}
+
 test('a bulk-loaded tree leaves free space in each node, and has no empty node', () => {
   expect([built(0).root.kind, built(56).root.kind]).toEqual(['leaf', 'leaf'])
   expect([57, 112].map((count) => widths(built(count).root))).toEqual([
@@ -87,7 +93,7 @@ test.each([
   remove(second, second + 36)
   expect(widths(root).sort()).toEqual([20, 21, 56])
   remove(first + 35, first + 36)
-  expect([widths(root), tree.liveSlots('', undefined, 1000).length]).toEqual([[40, 56], 96])
+  expect([widths(root), liveSlots(tree, '', undefined, 1000).length]).toEqual([[40, 56], 96])
 })
 
 test('a leaf of more than 20 keys is not merged, however small its neighbour is', () => {
@@ -102,7 +108,7 @@ test('inner nodes merge too, and lookups stay correct', () => {
   expect(widths(root)).toHaveLength(2)
   const left = [...range(0, 56 * 10), ...range(56 * 102, 3 * 56 * 56)]
   for (const at of range(0, 40).map((step) => step * 28)) {
-    expect(tree.liveSlots(name(left[at] ?? 0), undefined, 1)).toEqual([left[at]])
+    expect(liveSlots(tree, name(left[at] ?? 0), undefined, 1)).toEqual([left[at]])
     expect(tree.countLive('', name(left[at] ?? 0))).toBe(at)
   }
 })
@@ -111,7 +117,7 @@ test('live keys of a range are listed in order up to a limit', () => {
   const { tree, kill } = built(200)
   for (const at of [55, 60]) kill(at)
   const listed = (from: number, end: string | undefined, max: number) =>
-    tree.liveSlots(name(from), end, max)
+    liveSlots(tree, name(from), end, max)
   expect(listed(54, name(62), 99)).toEqual([54, 56, 57, 58, 59, 61])
   expect(listed(54, name(62), 2)).toEqual([54, 56])
   expect(listed(109, `${name(111)}000`, 99)).toEqual([109, 110])
@@ -123,8 +129,8 @@ test('a small range query touches no leaf after the range', () => {
   Object.defineProperty(childrenOf(root)[2], 'keys', {
     get: () => expect.unreachable('a leaf behind the range was looked at'),
   })
-  expect(tree.liveSlots(name(50), name(60), 99)).toHaveLength(10)
-  expect(tree.liveSlots(name(50), undefined, 62)).toHaveLength(62)
+  expect(liveSlots(tree, name(50), name(60), 99)).toHaveLength(10)
+  expect(liveSlots(tree, name(50), undefined, 62)).toHaveLength(62)
   // A leaf records whether all its keys are live.
   expect(seen.looks).toBe(0)
 })
