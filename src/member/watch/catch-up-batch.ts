@@ -3,17 +3,13 @@ import { invariant } from '../../base/invariant.js'
 import { IntervalMap } from '../../core/mvcc/interval-map.js'
 import { RevisionTail } from './revision-tail.js'
 import type { EventField, SharedEvent } from './shared-event.js'
-import { BATCH_EVENTS_MAX } from './watch-limits.js'
+import { BATCH_EVENTS_MAX, EVENT_OBJECT_BYTES, EVENT_OVERHEAD_BYTES } from './watch-limits.js'
 import type { Watcher } from './watcher.js'
 
 /** With more groups, the rest of a revision that overfills the batch is listed only once. */
 const FEW_GROUPS = 8
 /** A revision of this size fills a stream's send queue by itself. */
 const LARGE_REVISION_BYTES = 256 * 1024
-/** An allowance for the objects and the garbage of one event. */
-export const EVENT_OVERHEAD_BYTES = 512
-/** What one event keeps on the heap however small it is: its view, and its slots in lists. */
-const EVENT_OBJECT_BYTES = 200
 
 /** Unsynced watchers with the same position, range and settings. They share one response body. */
 class CatchUpGroup {
@@ -36,7 +32,7 @@ class CatchUpGroup {
 interface CatchUpBatchOptions {
   /** Maximum number of distinct revisions in one response. */
   readonly revisionsMax: number
-  /** Maximum total size of the events, each counted once. A single revision may exceed it. */
+  /** Maximum size of the events and their objects, each counted once. One revision may exceed it. */
   readonly bytesMax: number
   readonly revisionBytesMax: number
   readonly fieldOf: (shared: SharedEvent, wantsPrevious: boolean) => EventField
@@ -223,10 +219,11 @@ export class CatchUpBatch {
       this.tail.add(key, { type, plain: fieldOf(shared, false), previous })
       this.#currentBytes = previous.length
     }
-    this.#bytes += this.#currentBytes
+    if (this.#currentBytes === 0) return
+    this.#bytes += this.#currentBytes + EVENT_OBJECT_BYTES
     this.#revisionBytes += this.#currentBytes
     this.#revisionMemory += this.memoryOf(this.#currentBytes)
-    if (this.#currentBytes > 0) this.#revisionEvents++
+    this.#revisionEvents++
     this.hasLargeRevision ||= this.#revisionBytes >= this.#largeBytes
   }
 }

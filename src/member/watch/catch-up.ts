@@ -2,7 +2,7 @@ import { buggify, mark, threshold } from '../../base/fault-injection/buggify.js'
 import { invariant } from '../../base/invariant.js'
 import type { MemoryBudget } from '../../base/scheduling/memory-budget.js'
 import type { Log } from '../../ports/log.js'
-import { CatchUpBatch, EVENT_OVERHEAD_BYTES } from './catch-up-batch.js'
+import { CatchUpBatch } from './catch-up-batch.js'
 import { CatchUpOrder } from './catch-up-order.js'
 import { contentOfFields, type EventContent, type EventDelivery } from './event-delivery.js'
 import type { PermissionRecheck } from './permission-recheck.js'
@@ -11,6 +11,8 @@ import type { WatchHistory } from './watch-history.js'
 import {
   CATCH_UP_BYTES_MAX,
   CATCH_UP_EVENTS_MAX,
+  COPIED_RESPONSE_BYTES_MAX,
+  EVENT_OVERHEAD_BYTES,
   PASS_BYTES_MAX,
   PASSES_PER_READ_MAX,
   READS_PER_RESPONSE_MAX,
@@ -184,8 +186,10 @@ export class CatchUp {
     // Responses that a blocked stream cannot take are discarded, and their events are read again.
     const streamCount = new Set(watchers.map(({ stream }) => stream)).size
     const isCrowded = watchers.length > Math.min(watchersPerPass(), CROWDED_WATCHERS * streamCount)
+    const isCopied = watchers.some(({ stream }) => !stream.isZeroCopy)
+    const responseBytesMax = isCopied ? COPIED_RESPONSE_BYTES_MAX : RESPONSE_BYTES_MAX
     const budget = Math.min(
-      isCrowded ? STREAM_BYTES_MAX : RESPONSE_BYTES_MAX,
+      isCrowded ? STREAM_BYTES_MAX : responseBytesMax,
       this.#budget.bytesMax * RESPONSE_BUDGET_SHARE,
       WAITING_BYTES_MAX - this.#waitingBytes(),
     )
@@ -284,7 +288,7 @@ export class CatchUp {
     let isSlow = false
     const mustWait = (shared: SharedEvent): boolean =>
       (isSlow || this.#history.isReadBudgetSpent) && batch.readsPrevious(shared)
-    if (batch.hasLargeRevision) this.#budget.recordGarbage(events.length * EVENT_OVERHEAD_BYTES)
+    this.#budget.recordGarbage(events.length * EVENT_OVERHEAD_BYTES)
     const resume = (start: number): void => {
       batch.revisionBytesMax = this.#revisionBytesMax
       batch.isUnderPressure = this.#budget.isUnderPressure

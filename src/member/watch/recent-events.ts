@@ -3,7 +3,7 @@ import { SLAB_ITEM_BYTES_MAX, SlabAllocator } from '../../base/bytes/slab.js'
 import { threshold } from '../../base/fault-injection/buggify.js'
 import { kvBytes, type StoreEvent } from '../../core/mvcc/store-event.js'
 import { SharedEvent } from './shared-event.js'
-import { CATCH_UP_BYTES_MAX } from './watch-limits.js'
+import { CATCH_UP_BYTES_MAX, EVENT_OBJECT_BYTES } from './watch-limits.js'
 
 /** The array is compacted once this many dropped slots have accumulated at its front. */
 const SLACK_MAX = 1_024
@@ -61,7 +61,7 @@ export class RecentEvents {
   add(revision: number, events: readonly SharedEvent[]): void {
     let bytes = 0
     const kept = events.map(({ event }) => {
-      bytes += kvBytes(event)
+      bytes += kvBytes(event) + EVENT_OBJECT_BYTES
       if (event.large !== undefined) return event
       const { type, key, modRevision, sub, isCreate, kv } = event
       const owned = kv.length > SLAB_ITEM_BYTES_MAX ? ownedBytes(kv) : this.#slabs.copy(kv)

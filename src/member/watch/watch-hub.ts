@@ -6,7 +6,6 @@ import type { Clock, Entropy } from '../../ports/clock.js'
 import type { Log } from '../../ports/log.js'
 import { affectedWatchers } from './affected-watchers.js'
 import { CatchUp } from './catch-up.js'
-import { EVENT_OVERHEAD_BYTES } from './catch-up-batch.js'
 import { type EventContent, EventDelivery } from './event-delivery.js'
 import { PermissionRecheck } from './permission-recheck.js'
 import { ProgressSchedule } from './progress-schedule.js'
@@ -17,6 +16,7 @@ import type { WatchHistory } from './watch-history.js'
 import {
   BATCH_EVENTS_MAX,
   BLOCKED_RETRY_MS,
+  EVENT_OVERHEAD_BYTES,
   EXHAUSTED_BYTES_MAX,
   FRAGMENT_BYTES,
   LARGE_REVISION_EVENTS,

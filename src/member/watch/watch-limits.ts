@@ -16,11 +16,20 @@ export const EXHAUSTED_BYTES_MAX = 16 * 1024
 export const RECHECKS_PER_PASS_MAX = 512
 /** Distinct revisions in one response while catching up. */
 export const REVISIONS_PER_RESPONSE_MAX = 1_000
+/** An allowance for the objects and the garbage of one event. */
+export const EVENT_OVERHEAD_BYTES = 512
+/** What one event keeps on the heap however small it is: its view, and its slots in lists. */
+export const EVENT_OBJECT_BYTES = 200
 /**
- * Bytes of events in one catch-up response. A single revision may exceed this, because it is never
- * split. etcd has no such limit.
+ * Bytes of events in one catch-up response, with their objects. A single revision may exceed this,
+ * because it is never split. etcd has no such limit.
  */
 export const RESPONSE_BYTES_MAX = 64 * 1024 * 1024
+/**
+ * That limit for a stream that copies or converts its responses, as the JSON gateway does. Some
+ * JSON clients parse an incomplete response again after each chunk.
+ */
+export const COPIED_RESPONSE_BYTES_MAX = 4 * 1024 * 1024
 /** The reduced limit once WAITING_BYTES_MAX are queued for all slow clients together. */
 export const RESPONSE_BYTES_MIN = 1024 * 1024
 export const WAITING_BYTES_MAX = 256 * 1024 * 1024

@@ -3,6 +3,7 @@
 import { expect, test } from 'vitest'
 import { CatchUpBatch } from '../../../src/member/watch/catch-up-batch.js'
 import { SharedEvent } from '../../../src/member/watch/shared-event.js'
+import { EVENT_OBJECT_BYTES } from '../../../src/member/watch/watch-limits.js'
 import {
   Watcher,
   type WatcherSettings,
@@ -31,7 +32,7 @@ for (const keys of ['a', 'ab', 'b', 'a'])
 const EVENTS = store.all.map((event) => new SharedEvent(event))
 
 /** An event takes 10 bytes, and 30 with its previous value. */
-function batchOf(watchers: readonly Watcher[], revisionsMax = 9, bytesMax = 999) {
+function batchOf(watchers: readonly Watcher[], revisionsMax = 9, bytesMax = 9999) {
   const fieldOf = ({ event }: SharedEvent, wantsPrevious: boolean) =>
     new Uint8Array(wantsPrevious ? 30 : 10).fill(event.modRevision)
   const batch = new CatchUpBatch(watchers, {
@@ -86,11 +87,13 @@ test('a group is full at the revision limit, and so is its batch', () => {
   expect(shown()).toEqual(['233>4', '34>6'])
 })
 
+const EVENT_BYTES = 30 + EVENT_OBJECT_BYTES
+
 test.each([
-  [30, false, '2>3'],
-  [31, false, '233>4'],
-  [150, false, '23345>6'],
-  [151, true, '23345>6'],
+  [EVENT_BYTES, false, '2>3'],
+  [EVENT_BYTES + 1, false, '233>4'],
+  [5 * EVENT_BYTES, false, '23345>6'],
+  [5 * EVENT_BYTES + 1, true, '23345>6'],
 ])('with a limit of %i bytes, an event counts once, in its larger encoding', (bytesMax, hasRoom, taken) => {
   const forms = [false, true, false].map((wantsPrevious, at) =>
     watcherOf('a', `z${at}`, 2, { wantsPrevious }),

@@ -17,9 +17,9 @@ const counts = (client: TestClient) => client.take().map(({ events }) => events.
 test('ten puts of a mebibyte come as one response, or as fragments of one', () => {
   const { hub, put, settle } = setUp()
   for (let at = 0; at < 10; at++) put(`a${at}`, MEBIBYTE)
-  const plain = new TestClient(hub)
+  const plain = new TestClient(hub, { isZeroCopy: true })
   plain.create({ key: 'a', end: 'b', from: 1 })
-  const cut = new TestClient(hub)
+  const cut = new TestClient(hub, { isZeroCopy: true })
   cut.create({ key: 'a', end: 'b', from: 1, fragment: true })
   settle()
   expect(counts(plain)).toEqual([0, 10])
@@ -27,6 +27,15 @@ test('ten puts of a mebibyte come as one response, or as fragments of one', () =
   expect(fragments.map(({ fragment }) => fragment)).toEqual([...Array(9).fill(true), false])
   expect(fragments.flatMap(({ events }) => events)).toHaveLength(10)
   for (const parts of cut.parts) expect(Buffer.concat(parts).length).toBeLessThan(FRAGMENT_BYTES)
+})
+
+test('a stream that copies its responses gets them in sizes of four mebibytes', () => {
+  const { hub, put, settle } = setUp()
+  for (let at = 0; at < 10; at++) put('a', MEBIBYTE)
+  const client = new TestClient(hub, { isZeroCopy: false })
+  client.create({ key: 'a', from: 1 })
+  settle()
+  expect(counts(client)).toEqual([0, 4, 4, 2])
 })
 
 test('a response has up to 1,000 matching revisions, and never splits one', () => {
@@ -64,7 +73,7 @@ test('a response ends at the size limit, including previous values', () => {
     put('a', MEBIBYTE)
     del('a')
   }
-  const client = new TestClient(hub)
+  const client = new TestClient(hub, { isZeroCopy: true })
   client.create({ key: 'a', from: 1, prevKv: true, filters: ['NOPUT'] })
   settle()
   const [created, first = 0, second = 0, ...more] = counts(client)

@@ -3,7 +3,7 @@
 import { expect, test } from 'vitest'
 import { RecentEvents } from '../../../src/member/watch/recent-events.js'
 import type { SharedEvent } from '../../../src/member/watch/shared-event.js'
-import { CATCH_UP_BYTES_MAX } from '../../../src/member/watch/watch-limits.js'
+import { CATCH_UP_BYTES_MAX, EVENT_OBJECT_BYTES } from '../../../src/member/watch/watch-limits.js'
 
 const eventOf = (revision: number, length: number): SharedEvent =>
   ({ event: { modRevision: revision, kv: new Uint8Array(length) } }) as unknown as SharedEvent
@@ -37,7 +37,8 @@ test('keeps large transactions only as far as they fit in one response', () => {
   recent.start(1)
   const half = CATCH_UP_BYTES_MAX / 2
   for (let revision = 1; revision <= 20; revision++) {
-    recent.add(revision, [eventOf(revision, half - 1), eventOf(revision, 1)])
+    const large = eventOf(revision, half - 2 * EVENT_OBJECT_BYTES - 1)
+    recent.add(revision, [large, eventOf(revision, 1)])
     expect(recent.coversFrom).toBe(Math.max(1, revision - 1))
   }
   recent.add(21, [eventOf(21, 3 * half)])
