@@ -38,6 +38,30 @@ const keyOf = (at: number): string => `k${String(at).padStart(4, '0')}`
 const changes = (count: number, value: string | undefined) =>
   Array.from({ length: count }, (_, at) => ({ key: keyOf(at), value }))
 
+test.each([
+  ['a watch from history', false],
+  ['a stalled watch', true],
+])('the catch-up of %s counts the objects of small events', (_what, isStalled) => {
+  const budget = new MemoryBudget(16e6)
+  const { hub, commit, settle, store } = setUp({ budget })
+  const client = new TestClient(hub, { limit: 1 })
+  const watch = () => client.create({ key: 'k', end: 'l', from: 2 })
+  if (isStalled) watch()
+  client.isSlow = isStalled
+  for (let at = 0; at < 12; at++) commit(...changes(1000, 'v'))
+  if (!isStalled) watch()
+  const reads = vi.spyOn(store, 'eventsSince')
+  budget.onGarbage = vi.fn()
+  client.isSlow = false
+  client.read()
+  settle()
+  // All events together have 250 kB, which is a quarter of a response and of the recent events.
+  const counts = client.take().map(({ events }) => events.length)
+  expect([Math.max(...counts), counts.reduce((sum, count) => sum + count)]).toEqual([5000, 12_000])
+  expect(reads).toHaveBeenCalled()
+  expect(budget.onGarbage).toHaveBeenCalled()
+})
+
 test('watchers of different ranges share a few parts of a large revision', () => {
   const { hub, commit, settle } = setUp()
   const sent: (readonly Uint8Array[])[] = []
