@@ -64,8 +64,8 @@ const SAMPLE_TRAFFIC_SHARE = 1 / 128
 const REQUEST_MEMORY_FACTOR = 24
 /** Minimum number of samples between two major collections, which pause the member. */
 const SAMPLES_BETWEEN_MAJOR = 40
-/** In the upper half of the headroom, growth by this fraction of the limit forces a collection. */
-const COLLECTED_GROWTH_SHARE = 1 / 64
+/** In the headroom, garbage may take this fraction of what the last collection left free. */
+const COLLECTED_GROWTH_SHARE = 1 / 4
 /** A request body above this fraction of the limit may not fit into the headroom once parsed. */
 const LARGE_BODY_SHARE = 1 / 64
 /** Parsing a body allocates this multiple of its size: as a string, encoded and decoded. */
@@ -266,9 +266,9 @@ export class MemoryGuard {
     const bytes = anonymousBytes()
     this.#lowestBytes = Math.min(this.#lowestBytes, bytes)
     // A process that is above its limit is evidently not killed for that.
-    if (bytes < (this.#pressureBytes + this.#limitBytes) / 2 || bytes > this.#limitBytes)
-      return false
-    return bytes > this.#lowestBytes + this.#limitBytes * COLLECTED_GROWTH_SHARE
+    if (bytes <= this.#pressureBytes || bytes > this.#limitBytes) return false
+    const freeBytes = this.#limitBytes - this.#lowestBytes
+    return bytes > this.#lowestBytes + freeBytes * COLLECTED_GROWTH_SHARE
   }
 
   sample(): void {

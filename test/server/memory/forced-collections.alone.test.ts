@@ -51,8 +51,8 @@ test('an embedded member parses a large body without a collection', () => {
 })
 
 test.each([
-  ['once in the upper half of the headroom', 240, true, 1],
-  ['never in the lower half', 230, true, 0],
+  ['once beyond a quarter of the free memory', 230, true, 1],
+  ['never within that quarter', 228, true, 0],
   ['never above a limit that is not enforced', 260, true, 0],
   ['never in a program that embeds the member', 240, false, 0],
 ])('growth between samples is collected %s', (_title, used, isAlone, count) => {
