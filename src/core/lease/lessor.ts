@@ -13,6 +13,12 @@ import {
   LEASE_TTL_MAX,
 } from './limits.js'
 
+/**
+ * If more than this share of all attached keys is detached at once, the others are attached again
+ * instead. V8 copies a Map or a Set whenever it has halved, which takes up to 100 bytes per key.
+ */
+const REBUILD_SHARE = 3 / 4
+
 interface LessorOptions {
   /** In seconds; shorter TTLs are raised to it. See `minimumLeaseTtl`. */
   readonly minimumTtl: number
@@ -64,7 +70,7 @@ interface TimeToLive {
 export class Lessor {
   readonly #minimumTtl: number
   readonly #leases = new Map<LeaseId, Lease>()
-  readonly #leaseOfKey = new Map<string, Lease>()
+  #leaseOfKey = new Map<string, Lease>()
   readonly #deadlines: LeaseDeadlines
   #isPrimary = false
   #grantedCount = 0
@@ -145,9 +151,9 @@ export class Lessor {
   revoke(id: LeaseId): boolean {
     const lease = this.#leases.get(id)
     if (lease === undefined) return false
-    if (lease.keys !== undefined) {
-      for (const key of lease.keys) this.#leaseOfKey.delete(key)
-    }
+    const { keys } = lease
+    if (this.#isWorthRebuilding(keys?.size ?? 0)) this.#rebuild((_, owner) => owner !== lease)
+    else for (const key of keys ?? []) this.#leaseOfKey.delete(key)
     this.#leases.delete(id)
     this.#deadlines.remove(lease)
     this.#revokedCount++
@@ -210,12 +216,23 @@ export class Lessor {
     this.#leaseOfKey.set(key, lease)
   }
 
-  /** Detaches the key. Does nothing if it is not attached to this lease. */
-  detach(id: LeaseId, key: string): void {
-    const lease = this.#leaseOfKey.get(key)
-    if (lease === undefined || lease.id !== id) return
-    this.#removeKey(lease, key)
-    this.#leaseOfKey.delete(key)
+  /** Detaches one key, or all live keys of a range in ascending order, from their leases. */
+  detach(keys: readonly string[]): void {
+    if (this.#leaseOfKey.size === 0) return
+    let count = 0
+    for (const key of keys) if (this.#leaseOfKey.has(key)) count++
+    if (count === 0) return
+    if (this.#isWorthRebuilding(count)) {
+      const [first, last] = [keys[0] as string, keys.at(-1) as string]
+      this.#rebuild((key) => key < first || key > last)
+      return
+    }
+    for (const key of keys) {
+      const lease = this.#leaseOfKey.get(key)
+      if (lease === undefined) continue
+      this.#removeKey(lease, key)
+      this.#leaseOfKey.delete(key)
+    }
   }
 
   /** Keys attached to the lease, in unsigned bytewise order; empty when there is no such lease. */
@@ -304,6 +321,19 @@ export class Lessor {
       rows.push({ ID: lease.id, TTL: lease.ttl, RemainingTTL: lease.remainingTtl })
     }
     return rows.sort((a, b) => compareIds(a.ID, b.ID))
+  }
+
+  #isWorthRebuilding(detachedCount: number): boolean {
+    return detachedCount > this.#leaseOfKey.size * REBUILD_SHARE
+  }
+
+  #rebuild(isKept: (key: string, lease: Lease) => boolean): void {
+    const old = this.#leaseOfKey
+    this.#leaseOfKey = new Map()
+    for (const lease of old.values()) lease.keys = undefined
+    old.forEach((lease, key) => {
+      if (isKept(key, lease)) this.attach(lease.id, key)
+    })
   }
 
   #removeKey(lease: Lease, key: string): void {

@@ -4,6 +4,8 @@ import type { LeaseId } from '../../base/ids.js'
 export interface LeaseAttachments {
   /** The lease that the key is attached to; 0n = none. */
   leaseOf(key: string): LeaseId
+  /** Attaches the key to this lease instead of any other. */
   attach(lease: LeaseId, key: string): void
-  detach(lease: LeaseId, key: string): void
+  /** Detaches one key, or all live keys of a range in ascending order, from their leases. */
+  detach(keys: readonly string[]): void
 }

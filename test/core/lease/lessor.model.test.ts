@@ -18,14 +18,16 @@ interface Twin {
 }
 
 const number = fc.integer({ min: 1, max: 6 })
-const key = fc.constantFrom('a', 'b', 'c', 'd')
+const KEYS = [...'abcdefgh']
+const key = fc.constantFrom(...KEYS)
 const step = fc.oneof(
   fc.record({ kind: fc.constant('grant' as const), number, ttl: fc.integer({ min: -1, max: 20 }) }),
   fc.record({ kind: fc.constant('revoke' as const), number }),
   fc.record({ kind: fc.constant('renew' as const), number }),
   fc.record({ kind: fc.constant('checkpoint' as const), number, ttl: fc.nat({ max: 10 }) }),
   fc.record({ kind: fc.constant('attach' as const), number, key }),
-  fc.record({ kind: fc.constant('detach' as const), number, key }),
+  fc.record({ kind: fc.constant('fill' as const), number }),
+  fc.record({ kind: fc.constant('detach' as const), number, key, last: key }),
   fc.record({ kind: fc.constant('promote' as const), extendMs: fc.constantFrom(0, 1_000, 30_000) }),
   fc.record({ kind: fc.constant('demote' as const) }),
   fc.record({ kind: fc.constant('expired' as const), max: fc.integer({ min: 1, max: 3 }) }),
@@ -124,11 +126,16 @@ function play(steps: readonly Step[]): string[] {
         twins.get(ownerOf(one.key))?.keys.delete(one.key)
         twin.keys.add(one.key)
         return undefined
-      case 'detach':
-        follower.detach(id, one.key)
-        lessor.detach(id, one.key)
-        twin?.keys.delete(one.key)
+      case 'fill':
+        for (const key of KEYS) runOnLease({ kind: 'attach', number: one.number, key })
         return undefined
+      case 'detach': {
+        const keys = KEYS.filter((key) => key >= one.key && key <= one.last)
+        follower.detach(keys)
+        lessor.detach(keys)
+        for (const key of keys) twins.get(ownerOf(key))?.keys.delete(key)
+        return undefined
+      }
     }
   }
   for (const one of steps) {
@@ -136,7 +143,7 @@ function play(steps: readonly Step[]): string[] {
     compare(lessor, twins, nowMs)
     expect(follower.rows()).toEqual(lessor.rows())
   }
-  for (const name of ['a', 'b', 'c', 'd']) {
+  for (const name of KEYS) {
     expect(Number(lessor.leaseOf(name))).toBe(ownerOf(name))
     expect(follower.leaseOf(name)).toBe(lessor.leaseOf(name))
   }

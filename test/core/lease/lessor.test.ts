@@ -1,5 +1,5 @@
 /** Tests each lease rule separately, with explicit times. */
-import { describe, expect, test } from 'vitest'
+import { describe, expect, test, vi } from 'vitest'
 import { leaseId } from '../../../src/base/ids.js'
 import { leaseRowKey, parseLeaseRow } from '../../../src/core/lease/lease-row.js'
 import { Lessor } from '../../../src/core/lease/lessor.js'
@@ -59,15 +59,29 @@ describe('keys', () => {
     expect(lessor.leaseOf('a')).toBe(2n)
     expect(lessor.keysOf(id(2))).toEqual(['a'])
     expect(lessor.keysOf(id(1))).not.toContain('a')
-    lessor.detach(id(1), 'a')
-    expect(lessor.leaseOf('a')).toBe(2n)
-    lessor.detach(id(2), 'a')
-    lessor.detach(id(2), 'a')
+    lessor.detach(['a'])
+    lessor.detach(['a'])
     expect([lessor.leaseOf('a'), lessor.keysOf(id(2)), lessor.attachedKeyCount]).toEqual([
       0n,
       [],
       5,
     ])
+  })
+
+  test.each([
+    ['a revoke', (lessor: Lessor) => lessor.revoke(id(1))],
+    ['a range deletion', (lessor: Lessor) => lessor.detach([...'bcdefgh'])],
+  ])('%s of most attached keys does not shrink the tables key by key', (_what, remove) => {
+    const lessor = primary()
+    for (const number of [1, 2]) lessor.grant(id(number), 60, 0)
+    for (const key of 'abcdefghi') lessor.attach(id('ai'.includes(key) ? 2 : 1), key)
+    const deletions = vi.spyOn(Map.prototype, 'delete')
+    remove(lessor)
+    const deleted = deletions.mock.calls.flat()
+    deletions.mockRestore()
+    expect(deleted).not.toContain('b')
+    expect([...'abhi'].map((key) => lessor.leaseOf(key))).toEqual([2n, 0n, 0n, 2n])
+    expect([lessor.keysOf(id(1)), lessor.keysOf(id(2))]).toEqual([[], ['a', 'i']])
   })
 
   test('are not attached to an unknown lease', () => {

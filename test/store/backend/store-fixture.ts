@@ -29,9 +29,8 @@ export class PlainAttachments implements LeaseAttachments {
     this.leases.set(key, lease)
   }
 
-  detach(lease: LeaseId, key: string): void {
-    if (this.leases.get(key) !== lease) throw new Error('detached from another lease')
-    this.leases.delete(key)
+  detach(keys: readonly string[]): void {
+    for (const key of keys) this.leases.delete(key)
   }
 }
 

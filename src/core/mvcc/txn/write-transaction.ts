@@ -119,14 +119,12 @@ export class WriteTransaction {
       const slot = index.slotOf(key)
       if (slot === NO_SLOT || !index.isLive(slot)) return 0
       this.#delete(slot)
+      attachments.detach([key])
       return 1
     }
     const live = index.liveKeys(key, endBound(end))
     this.#deleteKeys(live)
-    for (const deleted of live.keys) {
-      const lease = attachments.leaseOf(deleted)
-      if (lease !== NO_LEASE) attachments.detach(lease, deleted)
-    }
+    attachments.detach(live.keys)
     return live.keys.length
   }
 
@@ -137,7 +135,7 @@ export class WriteTransaction {
     this.#deleteKeys(leased)
   }
 
-  /** Many keys are deleted in bulk, and then stay attached to their leases. */
+  /** Many keys are deleted in bulk. The keys stay attached to their leases. */
   #deleteKeys(live: LiveKeys): void {
     const { index, rows } = this.#state
     const { keys, slots } = live
@@ -174,15 +172,13 @@ export class WriteTransaction {
   }
 
   #delete(slot: number): void {
-    const { index, rows, attachments } = this.#state
+    const { index, rows } = this.#state
     const key = index.keyOf(slot)
     const main = this.beginRevision + 1
     const sub = this.changeCount
     index.delete(slot, main, sub)
     rows.appendRow(main, sub, true, encodeTombstone(key))
     this.#add(deleteEvent(key, { main, sub }))
-    const lease = attachments.leaseOf(key)
-    if (lease !== NO_LEASE) attachments.detach(lease, key)
   }
 
   #add(event: StoreEvent): void {
@@ -195,7 +191,7 @@ export class WriteTransaction {
     const { attachments } = this.#state
     const old = isCreate ? NO_LEASE : attachments.leaseOf(key)
     if (old === lease) return
-    if (old !== NO_LEASE) attachments.detach(old, key)
+    if (old !== NO_LEASE) attachments.detach([key])
     if (lease !== NO_LEASE) attachments.attach(lease, key)
   }
 }

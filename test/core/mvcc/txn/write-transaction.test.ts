@@ -36,18 +36,13 @@ async function withRuns() {
 
 test('a key is attached or detached only when its lease changes', async () => {
   const { store, attachments } = await openFixture()
-  const asked: string[] = []
-  for (const name of ['attach', 'detach'] as const) {
-    const work = attachments[name].bind(attachments)
-    attachments[name] = (lease, key) => {
-      asked.push(`${name} ${lease}`)
-      work(lease, key)
-    }
-  }
+  const [attach, detach] = [vi.spyOn(attachments, 'attach'), vi.spyOn(attachments, 'detach')]
   for (const lease of [0n, 1n, 1n, 2n, 0n, 3n]) put(store, 'a', 'v', leaseId(lease))
   put(store, 'b', 'v')
   remove(store, 'a', 'c')
-  expect(asked).toEqual(['attach 1', 'detach 1', 'attach 2', 'detach 2', 'attach 3', 'detach 3'])
+  expect(attach.mock.calls.map(([lease]) => lease)).toEqual([1n, 2n, 3n])
+  expect(detach.mock.calls.map(([keys]) => keys)).toEqual([['a'], ['a'], ['a', 'b']])
+  expect(attachments.leases.size).toBe(0)
 })
 
 test('changes before, between and after bulk deletions keep their order', async () => {
