@@ -15,13 +15,13 @@ import {
   EVENT_OVERHEAD_BYTES,
   PASS_BYTES_MAX,
   PASSES_PER_READ_MAX,
+  pressureFactor,
   READS_PER_RESPONSE_MAX,
   RESPONSE_BUDGET_SHARE,
   RESPONSE_BYTES_MAX,
   RESPONSE_BYTES_MIN,
   REVISION_BUDGET_SHARE,
   REVISION_BYTES_MIN,
-  REVISION_SHARE_UNDER_PRESSURE,
   STREAM_BYTES_MAX,
   WAITING_BYTES_MAX,
   WATCHERS_PER_PASS_MAX,
@@ -179,7 +179,11 @@ export class CatchUp {
 
   get #revisionBytesMax(): number {
     const bytes = Math.max(REVISION_BYTES_MIN, this.#budget.bytesMax * REVISION_BUDGET_SHARE)
-    return this.#budget.isUnderPressure ? bytes * REVISION_SHARE_UNDER_PRESSURE : bytes
+    return bytes * pressureFactor(this.#budget)
+  }
+
+  get #budgetShareBytes(): number {
+    return this.#budget.bytesMax * RESPONSE_BUDGET_SHARE * pressureFactor(this.#budget)
   }
 
   #begin(watchers: readonly Watcher[]): CatchUpBatch {
@@ -190,7 +194,7 @@ export class CatchUp {
     const responseBytesMax = isCopied ? COPIED_RESPONSE_BYTES_MAX : RESPONSE_BYTES_MAX
     const budget = Math.min(
       isCrowded ? STREAM_BYTES_MAX : responseBytesMax,
-      this.#budget.bytesMax * RESPONSE_BUDGET_SHARE,
+      this.#budgetShareBytes,
       WAITING_BYTES_MAX - this.#waitingBytes(),
     )
     return new CatchUpBatch(watchers, {
@@ -227,7 +231,10 @@ export class CatchUp {
         bytesMax: buggify('watch/few-bytes')
           ? 1
           : threshold('watch/catch-up-bytes', CATCH_UP_BYTES_MAX),
-        eventsMax: threshold('watch/catch-up-events', CATCH_UP_EVENTS_MAX),
+        eventsMax: Math.min(
+          threshold('watch/catch-up-events', CATCH_UP_EVENTS_MAX),
+          Math.ceil(this.#budgetShareBytes / EVENT_OVERHEAD_BYTES),
+        ),
       },
       (outcome) => {
         if (generation !== this.#generation) return

@@ -23,6 +23,7 @@ import {
   LIVE_BUDGET_SHARE,
   LIVE_BYTES_MAX,
   PROGRESS_INTERVAL_MS,
+  pressureFactor,
   REMOVALS_PER_PASS_MAX,
   RESPONSE_BUDGET_SHARE,
   REVISIONS_PER_RESPONSE_MAX,
@@ -245,8 +246,8 @@ export class WatchHub {
     this.#revision = revision
     if (this.#watchers.synced.count === 0 && !this.#watchers.recent.isKeeping) return
     const largeCount = threshold('watch/large-revision-events', LARGE_REVISION_EVENTS)
-    const fittingCount = (this.#budget.bytesMax * LIVE_BUDGET_SHARE) / EVENT_OVERHEAD_BYTES
-    if (events.length >= Math.min(largeCount, fittingCount)) {
+    const liveBytes = this.#budget.bytesMax * LIVE_BUDGET_SHARE * pressureFactor(this.#budget)
+    if (events.length >= Math.min(largeCount, liveBytes / EVENT_OVERHEAD_BYTES)) {
       this.#notifyLarge(revision, events)
       return
     }

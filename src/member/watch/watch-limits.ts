@@ -57,13 +57,14 @@ export const CONTROL_BYTES_MAX = 4 * 1024 * 1024
 export const WATCH_BYTES = 640
 /** What the id of a watch that a compaction has cancelled reserves, bytes. */
 export const COMPACTED_ID_BYTES = 64
-/** The fraction of the memory budget that one catch-up response may take. */
+/** The fraction of the memory budget that one catch-up response, or one read, may take. */
 export const RESPONSE_BUDGET_SHARE = 1 / 16
 /** The fraction that a revision's events may take with their copy, and the least they may take. */
 export const REVISION_BUDGET_SHARE = 4 / 3
 export const REVISION_BYTES_MIN = 16 * 1024 * 1024
-/** What remains of that limit while the process is short of memory. It fits into the headroom. */
-export const REVISION_SHARE_UNDER_PRESSURE = 1 / 4
+/** What remains of these shares while the process is short of memory, to fit into the headroom. */
+export const pressureFactor = (budget: Readonly<{ isUnderPressure: boolean }>): number =>
+  budget.isUnderPressure ? 1 / 4 : 1
 /** Default interval between a watcher's progress notifications, before up to 10% jitter. */
 export const PROGRESS_INTERVAL_MS = 600_000
 /** The shortest interval that can be configured. */
