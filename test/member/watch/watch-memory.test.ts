@@ -62,6 +62,28 @@ test.each([
   expect(budget.onGarbage).toHaveBeenCalled()
 })
 
+test('near the memory limit, reads, responses and live revisions have fewer events', () => {
+  const sizes = [false, true].map((isUnderPressure) => {
+    const budget = new MemoryBudget(20 * 2 ** 20)
+    budget.setPressure(isUnderPressure)
+    const { hub, commit, settle, store } = setUp({ budget })
+    const reads = vi.spyOn(store, 'eventsSince')
+    const client = new TestClient(hub)
+    client.create({ key: 'k', end: 'l' })
+    commit(...changes(3000, 'v'))
+    const liveCount = client.take().flatMap(({ events }) => events).length
+    for (let at = 0; at < 8; at++) commit(...changes(500, 'v'))
+    const late = new TestClient(hub)
+    late.create({ key: 'k', end: 'l', from: 2 })
+    settle()
+    return [liveCount, reads.mock.calls[0]?.[0].eventsMax, late.take()[1]?.events.length]
+  })
+  expect(sizes).toEqual([
+    [3000, 2560, 6000],
+    [0, 640, 5000],
+  ])
+})
+
 test('watchers of different ranges share a few parts of a large revision', () => {
   const { hub, commit, settle } = setUp()
   const sent: (readonly Uint8Array[])[] = []
