@@ -32,7 +32,7 @@ class CatchUpGroup {
 interface CatchUpBatchOptions {
   /** Maximum number of distinct revisions in one response. */
   readonly revisionsMax: number
-  /** Maximum size of the events and their objects, each counted once. One revision may exceed it. */
+  /** Maximum size of the events, each counted once with its objects. A revision may exceed it. */
   readonly bytesMax: number
   readonly revisionBytesMax: number
   readonly fieldOf: (shared: SharedEvent, wantsPrevious: boolean) => EventField
