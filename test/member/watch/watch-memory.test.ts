@@ -1,6 +1,7 @@
 // Goal: watches reserve memory until they end, and catching up waits for unread output. Method: a hub with a small budget.
 import { expect, test, vi } from 'vitest'
 import { MemoryBudget, memoryRejection } from '../../../src/base/scheduling/memory-budget.js'
+import type { EventsWanted } from '../../../src/core/mvcc/events-since.js'
 import { WatchResponse } from '../../../src/wire/rpc.js'
 import { setUp } from './setup.js'
 import { TestClient } from './test-client.js'
@@ -76,7 +77,8 @@ test('near the memory limit, reads, responses and live revisions have fewer even
     const late = new TestClient(hub)
     late.create({ key: 'k', end: 'l', from: 2 })
     settle()
-    return [liveCount, reads.mock.calls[0]?.[0].eventsMax, late.take()[1]?.events.length]
+    const wanted: EventsWanted | undefined = reads.mock.calls[0]?.[0]
+    return [liveCount, wanted?.eventsMax, late.take()[1]?.events.length]
   })
   expect(sizes).toEqual([
     [3000, 2560, 6000],
