@@ -1,6 +1,6 @@
 // Goal: the advice for a member that rejects writes for lack of memory works, even under a watch.
-// Method: fill containers with small keys. On one member, delete a third of them and compact. On
-// three members, run the commands of the manual's runbook, and compare their output with it.
+// Method: fill containers with small keys. On one member, delete them and compact. On three
+// members, run the commands of the manual's runbook, and compare their output with it.
 import { exec } from 'node:child_process'
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -16,7 +16,6 @@ import { describeWith } from '../interop/support/requirements.js'
 import { pause, until } from '../interop/support/until.js'
 import { MemoryGroup, whyNoMemoryGroup } from './support/memory-group.js'
 
-const LIMIT_BYTES = 256 * 1024 ** 2
 /** As the command `etcd` sets it. */
 const environment = { MALLOC_MMAP_THRESHOLD_: '131072' }
 const KEYS_PER_TXN = 128
@@ -39,8 +38,6 @@ interface Setup {
   readonly flags: readonly string[]
   /** Environment variables for etcdctl. */
   readonly timeouts: Readonly<Record<string, string>>
-  /** Runs once the cluster is full. */
-  readonly check?: (client: SimpleClient) => Promise<void>
 }
 
 const keyOf = (at: number): Buffer => Buffer.from(`k/${String(at).padStart(40, '0')}`)
@@ -88,6 +85,25 @@ async function deleteThird(client: SimpleClient, count: number): Promise<void> {
   await until('a write is accepted', () => client.put('key', 'value'), 60_000)
 }
 
+/** Deletes all keys with `count` concurrent requests, compacts, and writes again. */
+async function deleteAll(client: SimpleClient, keyCount: number, count: number): Promise<void> {
+  const step = Math.ceil(keyCount / count)
+  const deletePart = async (_: unknown, at: number): Promise<void> => {
+    const range = { key: keyOf(at * step), rangeEnd: keyOf(at * step + step) }
+    const requestDeleteRange = rpc.DeleteRangeRequest.create(range)
+    const success = [rpc.RequestOp.create({ requestDeleteRange })]
+    // The last deletions in the queue can time out.
+    await until('a part is deleted', () => client.rpc.call(METHODS.txn, { success }), 120_000)
+  }
+  await Promise.all(Array.from({ length: count }, deletePart))
+  // The compaction must pass the deletions to remove their tombstones.
+  const { header } = await client.rpc.call(METHODS.deleteRange, { key: Buffer.from('last') })
+  await client.rpc.call(METHODS.compact, { revision: header?.revision, physical: true })
+  const left = { key: keyOf(0), rangeEnd: keyOf(keyCount), countOnly: true }
+  expect((await client.rpc.call(METHODS.range, left)).count).toBe(0)
+  await until('a write is accepted', () => client.put('key', 'value'), 60_000)
+}
+
 /** Runs a shell block with this project's etcdctl. Returns all that it printed. */
 function shell(code: string, cluster: Cluster, timeouts: Setup['timeouts']): Promise<string> {
   const PATH = `${join(ROOT, 'bin')}:${process.env.PATH}`
@@ -116,19 +132,6 @@ async function watchKeys(endpoint: string, prevKv: boolean): Promise<void> {
   read().catch(() => undefined)
 }
 
-/** The console and Kubernetes delete in transactions. Neither form may delete all keys at once. */
-async function checkDeletionLimits(client: SimpleClient): Promise<void> {
-  const deleteInTxn = (key: Buffer, rangeEnd: Buffer) => {
-    const requestDeleteRange = rpc.DeleteRangeRequest.create({ key, rangeEnd })
-    const success = [rpc.RequestOp.create({ requestDeleteRange })]
-    return client.rpc.call(METHODS.txn, { success })
-  }
-  const { responses } = await deleteInTxn(shortKeyOf(0), shortKeyOf(1))
-  expect(responses[0]?.responseDeleteRange?.deleted).toBe(1)
-  await expect(deleteInTxn(OLD.key, OLD.rangeEnd)).rejects.toThrow('not enough memory')
-  await expect(client.rpc.call(METHODS.deleteRange, OLD)).rejects.toThrow('not enough memory')
-}
-
 /** Fills the cluster, and follows the runbook as an operator who cannot raise the limit. */
 async function followRunbook(cluster: Cluster, client: SimpleClient, setup: Setup): Promise<void> {
   const page = readFileSync(join(ROOT, 'docs/operate/troubleshooting.md'), 'utf8')
@@ -150,7 +153,6 @@ async function followRunbook(cluster: Cluster, client: SimpleClient, setup: Setu
   }
   await until('the doctor reports low memory', fillUp, RESCUE_MS_MAX)
   for (const { clientUrl } of cluster.members) await watchKeys(clientUrl, setup.hasPrevKv)
-  await setup.check?.(client)
 
   // The runbook says to repeat both steps after any error.
   const compactAndDelete = async (): Promise<boolean> => {
@@ -171,16 +173,13 @@ async function followRunbook(cluster: Cluster, client: SimpleClient, setup: Setu
 const SETUPS: readonly Setup[] = [
   {
     name: 'short keys and long timeouts',
-    // This holds clearly more short keys than one deletion can remove.
     limitBytes: 192 * 1024 ** 2,
     keyAt: shortKeyOf,
     hasPrevKv: false,
     flags: ['--election-timeout=10000'],
     timeouts: { ETCDCTL_DIAL_TIMEOUT: '20s', ETCDCTL_COMMAND_TIMEOUT: '60s' },
-    check: checkDeletionLimits,
   },
   {
-    // Here a member may accept the deletion of all keys at once, which gets every member killed.
     name: 'keys of 70 bytes and default timeouts',
     limitBytes: 160 * 1024 ** 2,
     keyAt: longKeyOf,
@@ -193,18 +192,23 @@ const SETUPS: readonly Setup[] = [
 const why = whyNoMemoryGroup()
 
 describeWith(['daemon'], why === undefined ? 'a full member' : `a full member (${why})`, () => {
-  test.skipIf(why !== undefined)('survives the deletion of a third of its keys', async () => {
-    const group = new MemoryGroup('full', LIMIT_BYTES)
+  test.skipIf(why !== undefined).for([
+    { name: 'a third of its keys, under a watch', mebibytes: 256, run: deleteThird },
+    { name: 'all keys at once', mebibytes: 160, run: (c, count) => deleteAll(c, count, 1) },
+    { name: 'all keys in 64 parts', mebibytes: 160, run: (c, count) => deleteAll(c, count, 64) },
+  ])('survives the deletion of $name', async ({ mebibytes, run }) => {
+    const group = new MemoryGroup('full', mebibytes * 1024 ** 2)
     onTestFinished(() => group.remove())
     const adapt = async (plan: MemberOptions) => ({ ...plan, environment, within: group.within })
     const cluster = await Cluster.start({ name: 'full', kinds: ['ours'], adapt })
     onTestFinished(() => cluster.destroy())
     const client = connect({ endpoints: cluster.endpoints, timeoutMs: 30_000 })
     onTestFinished(() => client.close())
+    await client.put('last', 'value')
     const count = await fill(client)
 
     // The client would wait for a killed member to return.
-    await Promise.race([deleteThird(client, count), cluster.members[0]?.ended()])
+    await Promise.race([run(client, count), cluster.members[0]?.ended()])
     expect(group.killedCount).toBe(0)
     expect(await client.get('key')).toBeDefined()
   })
