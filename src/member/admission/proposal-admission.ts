@@ -71,18 +71,7 @@ export interface AdmissionMetrics {
   readonly inflightLimitBytes: number
 }
 
-type ProposalOptions = Pick<
-  Proposal,
-  | 'done'
-  | 'operation'
-  | 'v2'
-  | 'v3'
-  | 'isLeaderDecision'
-  | 'isSerialized'
-  | 'place'
-  | 'client'
-  | 'username'
->
+type ProposalOptions = Omit<Proposal, 'id' | 'data' | 'startedMs' | 'deadlineMs'>
 
 export type ProposalDone = (outcome: ProposalOutcome) => void
 
