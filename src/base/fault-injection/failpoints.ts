@@ -2,7 +2,7 @@
  * Points at which a test can make this process panic, sleep or skip a step. Names and language are
  * those of etcd's failpoints. Nothing can be armed before `enableFailpoints`, which is called only
  * if GOFAIL_HTTP or GOFAIL_FAILPOINTS is set. Until then a failpoint costs one boolean check.
- * docs/internals/testing.md lists where each one is.
+ * docs/internals/testing.md describes their use.
  */
 
 import { exhaustive } from '../invariant.js'
