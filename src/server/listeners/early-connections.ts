@@ -14,7 +14,7 @@ export interface ProbeService {
   readonly respond: (socket: Socket) => void
   readonly isPlainAllowed: boolean
   /** Starts a handshake for HTTP/1.1, and adds the result again. Undefined without TLS. */
-  readonly decrypt: ((socket: Socket) => void) | undefined
+  readonly decrypt: ((socket: Socket, head: Buffer) => void) | undefined
 }
 
 type Release = (socket: Socket, isDecrypted: boolean) => void
@@ -55,11 +55,14 @@ export class EarlyConnections {
       return
     }
     this.#firstBytes.readHead(socket, isComplete, (head) => {
-      socket.unshift(head)
       const isTls = !isDecrypted && head[0] === TLS_HANDSHAKE
+      if (this.#release === undefined && isTls && probes.decrypt && !offersOnlyHttp2(head)) {
+        probes.decrypt(socket, head)
+        return
+      }
+      socket.unshift(head)
       const isProbe = PROBE.test(head.toString('latin1', 0, PROBE_BYTES))
       if (this.#release !== undefined) this.#wait(socket, isDecrypted)
-      else if (isTls && probes.decrypt && !offersOnlyHttp2(head)) probes.decrypt(socket)
       else if (isProbe && (isDecrypted || probes.isPlainAllowed)) probes.respond(socket)
       else this.#wait(socket, isDecrypted)
     })

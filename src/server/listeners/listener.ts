@@ -1,5 +1,5 @@
 import type { Socket } from 'node:net'
-import type { Server, TLSSocket } from 'node:tls'
+import type { TLSSocket } from 'node:tls'
 import { invariant } from '../../base/invariant.js'
 import { AcceptedSockets } from '../../platform/sockets/accepted-sockets.js'
 import {
@@ -11,6 +11,7 @@ import {
   TLS_HANDSHAKE,
 } from '../../platform/sockets/protocol-detection.js'
 import { NO_TLS } from '../../platform/tls/handshake-error.js'
+import { HandshakeQueue } from '../../platform/tls/handshake-queue.js'
 import { RejectionLog, rejectedCaller } from '../../platform/tls/rejection-log.js'
 import { createSecureServer } from '../../platform/tls/secure-server.js'
 import type { TlsIdentity } from '../../platform/tls/tls.js'
@@ -97,8 +98,8 @@ export class Listener {
   /** Until `serve`, passes probes to `respond`: over TLS if there is an identity. */
   serveProbes({ respond, isPlainAllowed, identity }: Probes): void {
     const onSecure = (socket: TLSSocket): void => this.#early.add(socket, true)
-    const tls = identity && this.#tlsServer({ identity }, HTTP1_ONLY, onSecure)
-    const decrypt = tls && ((socket: Socket): void => void tls.emit('connection', socket))
+    const handshakes = identity && this.#handshakes({ identity }, HTTP1_ONLY, onSecure)
+    const decrypt = handshakes?.add.bind(handshakes)
     this.#early.serveProbes({ respond, isPlainAllowed, decrypt })
   }
 
@@ -115,7 +116,7 @@ export class Listener {
     } else {
       const { targets } = secure
       const protocols = targets.http2 === undefined ? HTTP1_ONLY : ['h2', ...HTTP1_ONLY]
-      const tls = this.#tlsServer(secure, protocols, (socket) => {
+      const handshakes = this.#handshakes(secure, protocols, (socket) => {
         if (socket.alpnProtocol === 'h2') this.#firstBytes.give(socket, targets, new Uint8Array(0))
         else this.#firstBytes.sniff(socket, targets)
       })
@@ -127,9 +128,11 @@ export class Listener {
         }
         const isTls = plain === undefined || head[0] === TLS_HANDSHAKE
         const serveOnMainThread = (): void => {
-          socket.unshift(head)
-          if (isTls) tls.emit('connection', socket)
-          else this.#firstBytes.sniff(socket, plain)
+          if (isTls) handshakes.add(socket, head)
+          else {
+            socket.unshift(head)
+            this.#firstBytes.sniff(socket, plain)
+          }
         }
         if (isTls && secure.handOver !== undefined) secure.handOver(socket, head, serveOnMainThread)
         else serveOnMainThread()
@@ -165,13 +168,13 @@ export class Listener {
     this.#open.destroyAll()
   }
 
-  #tlsServer(
+  #handshakes(
     { identity, admit }: Pick<SecureService, 'identity' | 'admit'>,
     alpnProtocols: readonly string[],
     onSecure: (socket: TLSSocket) => void,
-  ): Server {
+  ): HandshakeQueue {
     const { handshakeTimeoutMs } = this.#options
-    return createSecureServer({
+    const server = createSecureServer({
       identity,
       alpnProtocols,
       handshakeTimeoutMs: handshakeTimeoutMs ?? HANDSHAKE_TIMEOUT_MS,
@@ -180,5 +183,6 @@ export class Listener {
       onSecure,
       onRejected: (rejection) => this.#rejections.add(rejectedCaller(rejection)),
     })
+    return new HandshakeQueue(server)
   }
 }

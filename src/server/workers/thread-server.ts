@@ -1,6 +1,5 @@
 import type { Socket } from 'node:net'
 import type { Duplex } from 'node:stream'
-import type { Server } from 'node:tls'
 import { needOf } from '../../api/v3/redirect/quorum-calls.js'
 import { failureText } from '../../base/failure-text.js'
 import { MemoryBudget } from '../../base/scheduling/memory-budget.js'
@@ -14,6 +13,7 @@ import {
   FirstBytes,
   HANDSHAKE_TIMEOUT_MS,
 } from '../../platform/sockets/protocol-detection.js'
+import { HandshakeQueue } from '../../platform/tls/handshake-queue.js'
 import { rejectedCaller } from '../../platform/tls/rejection-log.js'
 import { createSecureServer } from '../../platform/tls/secure-server.js'
 import { TlsIdentity } from '../../platform/tls/tls.js'
@@ -42,7 +42,7 @@ export class ThreadServer {
   readonly #relay: CallRelay
   readonly #tunnels: Tunnels
   readonly #grpc: GrpcServer
-  readonly #tls: Server | undefined
+  readonly #handshakes: HandshakeQueue | undefined
   readonly #firstBytes = new FirstBytes({})
   readonly #open = new AcceptedSockets()
   readonly #handoffs = new SocketHandoffs((handoff, socket) => this.#serve(handoff, socket))
@@ -71,8 +71,8 @@ export class ThreadServer {
       onError: (error) => this.#log.error('a call failed', { error: failureText(error) }),
       onLimit: (end) => report({ kind: 'limit', end }),
     })
-    this.#tls =
-      settings.tls && this.#createTls(new TlsIdentity({ ...settings.tls, log: this.#log }))
+    this.#handshakes =
+      settings.tls && this.#createHandshakes(new TlsIdentity({ ...settings.tls, log: this.#log }))
   }
 
   onFrame(header: FrameHeader, bytes: Uint8Array, start: number, end: number): void {
@@ -116,12 +116,10 @@ export class ThreadServer {
     }
     this.#open.add(socket)
     socket.once('close', () => this.#link.send(TO_MAIN.CLOSED, id))
-    if (protocol === PROTOCOL.HTTP2) this.#serveGrpc(socket, initialBytes)
-    else {
-      socket.unshift(Buffer.from(initialBytes))
-      this.#tls?.emit('connection', socket)
-    }
-    socket.resume()
+    if (protocol === PROTOCOL.HTTP2) {
+      this.#serveGrpc(socket, initialBytes)
+      socket.resume()
+    } else this.#handshakes?.add(socket, Buffer.from(initialBytes))
   }
 
   #serveGrpc(socket: Socket, initialBytes: Uint8Array): void {
@@ -135,12 +133,12 @@ export class ThreadServer {
     socket.once('close', () => this.#relay.onConnectionClosed(socket))
   }
 
-  #createTls(identity: TlsIdentity): Server {
+  #createHandshakes(identity: TlsIdentity): HandshakeQueue {
     const http1 = (socket: Socket): void => this.#tunnel(socket, false)
     const http2 = (socket: Socket, initialBytes: Uint8Array): void =>
       this.#serveGrpc(socket, initialBytes)
     const targets: ConnectionTargets = this.#settings.hasPages ? { http1, http2 } : { http2 }
-    return createSecureServer({
+    const server = createSecureServer({
       identity,
       alpnProtocols: ['h2', 'http/1.1'],
       handshakeTimeoutMs: HANDSHAKE_TIMEOUT_MS,
@@ -153,6 +151,7 @@ export class ThreadServer {
       onRejected: (rejection) =>
         this.#report({ kind: 'rejected', caller: rejectedCaller(rejection) }),
     })
+    return new HandshakeQueue(server)
   }
 
   #tunnel(client: Duplex, isExchange: boolean): void {

@@ -6,13 +6,15 @@ import { mkdirSync, rmSync } from 'node:fs'
 import { connect, type Socket } from 'node:net'
 import { join } from 'node:path'
 import { connect as connectTls } from 'node:tls'
-import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest'
+import { afterAll, afterEach, beforeAll, describe, expect, onTestFinished, test, vi } from 'vitest'
+import { MemoryBudget } from '../../../src/base/scheduling/memory-budget.js'
 import { parseEndpoint } from '../../../src/client/transport/endpoint.js'
 import { NetworkChannel } from '../../../src/client/transport/network-channel.js'
 import { parseServerUrl } from '../../../src/config/urls/server-url.js'
 import type { ConnectionTargets } from '../../../src/platform/sockets/protocol-detection.js'
 import { selfSignedCertificate } from '../../../src/platform/tls/self-signed.js'
 import { TlsIdentity } from '../../../src/platform/tls/tls.js'
+import { ConnectionMemory } from '../../../src/server/listeners/connection-memory.js'
 import {
   Listener,
   type ListenerOptions,
@@ -21,6 +23,7 @@ import {
 import { UrlListeners } from '../../../src/server/listeners/url-listeners.js'
 import { RangeRequest, RangeResponse } from '../../../src/wire/rpc.js'
 import { MemoryLog } from '../../api/v2/memory-log.js'
+import { IterationCounter } from '../../support/connection-storm.js'
 
 const directory = join(import.meta.dirname, '../../../.tmp/listener')
 /** Short, because the tests wait for it, but long enough to serve clients on a slow machine. */
@@ -307,4 +310,29 @@ test('http and https share an address, and the first byte selects the protocol',
   for (const socket of [plain, encrypted]) socket.destroy()
   shared.stopAccepting()
   shared.destroyConnections()
+})
+
+test('clients that waited for the start get their handshakes a few per iteration', async () => {
+  const counter = new IterationCounter()
+  const serverContext = tls.serverContext.bind(tls)
+  // Each handshake asks for the context once.
+  const spy = vi.spyOn(tls, 'serverContext').mockImplementation(() => {
+    counter.add()
+    return serverContext()
+  })
+  onTestFinished(() => spy.mockRestore())
+  const memory = new ConnectionMemory(new MemoryBudget(), { hasTls: true })
+  const admit = vi.spyOn(memory, 'admit')
+  const address = { kind: 'tcp', host: '127.0.0.1', port: 0 } as const
+  const early = new Listener({ address, side: 'client', log: new MemoryLog(), memory })
+  opened.push(early)
+  await early.listen()
+  const port = Number(early.boundAddress.split(':')[1])
+  const options = { port, host: '127.0.0.1', rejectUnauthorized: false, ALPNProtocols: ['h2'] }
+  const responses = Array.from({ length: 40 }, () => firstText(connectTls(options)))
+  await expect.poll(() => admit.mock.calls.length, { timeout: 15_000 }).toBe(40)
+  early.serve({ secure: { identity: tls, targets } })
+  expect(await Promise.all(responses)).toEqual(Array(40).fill('http2'))
+  expect(counter.total).toBe(40)
+  expect(counter.largestBatch).toBeLessThanOrEqual(16)
 })
