@@ -1,9 +1,8 @@
 import { type ChildProcess, spawn } from 'node:child_process'
 import type { Server } from 'node:net'
+import { BACKLOG } from './backlog.js'
 import { isRuntimeTuningEnabled } from './tuning.js'
 
-/** The same as in the first `listen`, because each call sets the backlog again. */
-const BACKLOG = 4096
 /** The descriptor of the listening socket in the child process. */
 const KEPT_FD = 4
 /** The child's program. Its `Socket` only provides a handle, and neither reads nor writes. */

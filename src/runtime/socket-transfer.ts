@@ -20,7 +20,7 @@ const SECRET_BYTES = 32
 const MESSAGE_BYTES = 8
 
 /** The part of libuv's handles that is used here. */
-interface Handle {
+export interface Handle {
   readonly fd: number
   readonly constructor: new (type: number) => Handle
   pendingHandle?: Handle | null
@@ -29,6 +29,9 @@ interface Handle {
   readStop(): number
   close(): void
   writeLatin1String(request: WriteRequest, text: string, handle?: Handle): number
+  listen(backlog: number): number
+  /** `status` is 0, or a negative errno. */
+  onconnection: (status: number, accepted: Handle | undefined) => void
 }
 
 interface WriteRequest {
@@ -36,8 +39,9 @@ interface WriteRequest {
   oncomplete: (status: number) => void
 }
 
-const handleOf = (socket: Socket): Handle | undefined =>
-  (Reflect.get(socket, '_handle') as Handle | null) ?? undefined
+/** The libuv handle of a socket or server; undefined once that is closed. */
+export const handleOf = (owner: Socket | Server): Handle | undefined =>
+  (Reflect.get(owner, '_handle') as Handle | null) ?? undefined
 
 /** Where the receiving thread connects, and the secret that authenticates it. */
 export interface SocketChannelAddress {
@@ -51,10 +55,9 @@ export interface SocketChannelAddress {
  */
 const retired: Socket[] = []
 
-/** A socket that waits to be sent. */
+/** A handle that waits to be sent. */
 interface Outgoing {
   readonly id: number
-  readonly socket: Socket
   readonly given: Handle
   readonly done: (error: Error | undefined) => void
 }
@@ -83,7 +86,8 @@ export class SocketChannel {
     this.address = { path, secret: randomBytes(SECRET_BYTES).toString('hex') }
     this.#server = createServer((socket) => this.#admit(socket))
     this.#server.on('error', (error) => this.#events?.onFailure(error))
-    this.#server.listen(path)
+    // Otherwise, in a worker of `node:cluster`, the primary process would listen.
+    this.#server.listen({ path, exclusive: true })
     this.#server.unref()
   }
 
@@ -99,8 +103,20 @@ export class SocketChannel {
     given.readStop()
     // Detach the handle, so that nothing can make the socket read again.
     Reflect.set(socket, '_handle', null)
-    if (this.#outgoing.push({ id, socket, given, done }) === 1) this.#writeNext()
+    this.sendDuplicate(given, id, (error) => {
+      given.close()
+      socket.destroy()
+      done(error)
+    })
     return true
+  }
+
+  /**
+   * Sends a descriptor, and leaves the handle open. `done` is called once, with an error if the
+   * handle or the channel is closed.
+   */
+  sendDuplicate(given: Handle, id: number, done: Outgoing['done']): void {
+    if (this.#outgoing.push({ id, given, done }) === 1) this.#writeNext()
   }
 
   close(): void {
@@ -117,8 +133,6 @@ export class SocketChannel {
     request.oncomplete = (status) => {
       this.#outgoing.shift()
       this.#writeNext()
-      next.given.close()
-      next.socket.destroy()
       next.done(status < 0 ? new Error(`sendmsg: ${getSystemErrorName(status)}`) : undefined)
     }
     const message = next.id.toString(16).padStart(MESSAGE_BYTES, '0')
@@ -167,7 +181,14 @@ export class SocketChannel {
 /** The internal class of write requests, which only `process.binding` exposes. */
 function writeRequestType(): new () => WriteRequest {
   type Binding = (name: string) => { readonly WriteWrap: new () => WriteRequest }
-  return (Reflect.get(process, 'binding') as Binding)('stream_wrap').WriteWrap
+  const { noDeprecation } = process
+  // The host of an embedded member may run with `--pending-deprecation --throw-deprecation`.
+  Reflect.set(process, 'noDeprecation', true)
+  try {
+    return (Reflect.get(process, 'binding') as Binding)('stream_wrap').WriteWrap
+  } finally {
+    Reflect.set(process, 'noDeprecation', noDeprecation)
+  }
 }
 
 /**
@@ -175,8 +196,18 @@ function writeRequestType(): new () => WriteRequest {
  * read yet, or with undefined if the descriptor was lost. The result closes with the channel.
  */
 export function receiveSockets(
-  { path, secret }: SocketChannelAddress,
+  address: SocketChannelAddress,
   onSocket: (id: number, socket: Socket | undefined) => void,
+): Socket {
+  return receiveHandles(address, (id, handle) =>
+    onSocket(id, handle && new Socket({ handle, manualStart: true } as object)),
+  )
+}
+
+/** Like `receiveSockets`, but the caller owns the bare handles. */
+export function receiveHandles(
+  { path, secret }: SocketChannelAddress,
+  onHandle: (id: number, handle: Handle | undefined) => void,
 ): Socket {
   const handle = new (pipeType())(WITH_DESCRIPTORS)
   const channel = new Socket({ handle, manualStart: true } as object)
@@ -191,7 +222,7 @@ export function receiveSockets(
       return
     }
     const id = Number.parseInt(Buffer.from(bytes).toString('latin1'), 16)
-    onSocket(id, received && new Socket({ handle: received, manualStart: true } as object))
+    onHandle(id, received)
   }
   channel.connect({ path }, () => channel.write(secret, 'latin1'))
   return channel

@@ -7,6 +7,7 @@ import { lookupAllFamilies } from '../../net/peer/http/host-lookup.js'
 import { setInterval } from '../../platform/timers.js'
 import type { Entropy } from '../../ports/clock.js'
 import type { Log } from '../../ports/log.js'
+import { AcceptBatcher } from '../../runtime/accept-batcher.js'
 import { enableKeepAlive } from '../../runtime/tcp-keep-alive.js'
 
 /** Maximum concurrent client connections; more are rejected. */
@@ -73,6 +74,7 @@ function join(one: Socket, other: Socket): void {
 export class TcpProxy {
   readonly server: Server
   readonly #options: TcpProxyOptions
+  readonly #batcher: AcceptBatcher
   readonly #remotes: readonly Remote[]
   readonly #open = new Set<Socket>()
   #roundRobin = 0
@@ -87,6 +89,7 @@ export class TcpProxy {
     }))
     this.server = createServer({ allowHalfOpen: true, pauseOnConnect: true, noDelay: true })
     this.server.maxConnections = CONNECTIONS_MAX
+    this.#batcher = new AcceptBatcher(this.server)
     this.server.on('connection', (socket) => {
       this.#serve(socket).catch((error: unknown) => {
         options.log.error('failed to forward a connection', { error: failureText(error) })
@@ -105,6 +108,7 @@ export class TcpProxy {
 
   stop(): void {
     clearInterval(this.#timer)
+    this.#batcher.closeDuplicates()
     this.server.close()
     for (const socket of this.#open) socket.destroy()
   }

@@ -3,6 +3,7 @@ import { failureText } from '../../base/failure-text.js'
 import { joinHostPort } from '../../base/net/host-port.js'
 import { sleep } from '../../platform/timers.js'
 import type { Log } from '../../ports/log.js'
+import { AcceptBatcher, DUPLICATES_MAX } from '../../runtime/accept-batcher.js'
 import { BacklogKeeper } from '../../runtime/backlog-keeper.js'
 import { enableKeepAlive } from '../../runtime/tcp-keep-alive.js'
 import { bind, type ListenAddress } from './bind.js'
@@ -18,6 +19,8 @@ interface AcceptingSocketOptions {
   readonly limit?: ConnectionLimit | undefined
   /** Sets SO_REUSEPORT. Default: false. */
   readonly reusePort?: boolean | undefined
+  /** While this is true, only one connection is accepted per event-loop iteration. Default: never. */
+  readonly isThrottled?: (() => boolean) | undefined
   /** Receives a new connection, from which nothing has been read. */
   readonly onConnection: (socket: Socket) => void
 }
@@ -29,6 +32,7 @@ interface AcceptingSocketOptions {
 export class AcceptingSocket implements Gate {
   readonly #options: AcceptingSocketOptions
   readonly #server: Server
+  readonly #batcher: AcceptBatcher
   #address: ListenAddress
   #boundAddress = ''
   #keeper: BacklogKeeper | undefined
@@ -40,6 +44,11 @@ export class AcceptingSocket implements Gate {
     this.#address = options.address
     this.#server = createServer({ noDelay: true, pauseOnConnect: true }, (socket) =>
       this.#accept(socket),
+    )
+    const { limit, isThrottled } = options
+    this.#batcher = new AcceptBatcher(
+      this.#server,
+      () => limit?.hasSpare(DUPLICATES_MAX) !== false && isThrottled?.() !== true,
     )
   }
 
@@ -60,6 +69,7 @@ export class AcceptingSocket implements Gate {
   }
 
   pause(): void {
+    this.#batcher.closeDuplicates()
     // Closing a unix socket removes its file, so clients could not wait on it.
     if (this.#isClosed || this.#keeper !== undefined || this.#address.kind === 'unix') return
     this.#keeper = BacklogKeeper.hold(this.#server)
@@ -84,6 +94,7 @@ export class AcceptingSocket implements Gate {
   close(): void {
     this.#isClosed = true
     this.#keeper?.drop()
+    this.#batcher.closeDuplicates()
     this.#server.close()
   }
 

@@ -2,14 +2,12 @@ import type { Server } from 'node:net'
 import { resolveHost } from '../../platform/dns/resolve-host.js'
 import { IS_LINUX } from '../../platform/operating-system.js'
 import { prepareSocketPath, restrictToOwner } from '../../platform/sockets/local-socket.js'
+import { BACKLOG } from '../../runtime/backlog.js'
 
 /** Where to listen: a TCP address or the path of a unix socket. */
 export type ListenAddress =
   | { readonly kind: 'tcp'; readonly host: string; readonly port: number }
   | { readonly kind: 'unix'; readonly path: string }
-
-/** Length of the kernel's accept queue. The kernel may cap it. */
-const BACKLOG = 4096
 
 /** Bind errors in Go's wording, which etcd operators know. */
 const BIND_REASONS: Readonly<Record<string, string>> = {
@@ -46,7 +44,7 @@ export async function bind(
       server.off('error', onError)
       resolve()
     }
-    if (address.kind === 'unix') server.listen(address.path, done)
+    if (address.kind === 'unix') server.listen({ path: address.path, backlog: BACKLOG }, done)
     else {
       const { port } = address
       // Node.js 20 and its types do not have this option.

@@ -39,6 +39,11 @@ export class ConnectionLimit {
     return this.#max
   }
 
+  /** Whether every listener could use `count` more descriptors without reaching the limit. */
+  hasSpare(count: number): boolean {
+    return this.#count + count * this.#gates.size < this.#max
+  }
+
   /** Reserves descriptors for another use. Call it before any connection is accepted. */
   reserve(count: number): void {
     invariant(count < this.#max, 'a reservation leaves a descriptor for connections')

@@ -38,6 +38,11 @@ export class ConnectionMemory {
     return this.#excess.has(socket)
   }
 
+  /** Whether any connection has no reservation. */
+  get hasExcess(): boolean {
+    return this.#excess.size > 0
+  }
+
   /** Accounts for a connection that has moved to a client thread. */
   add(): void {
     this.#budget.reserve('connections', this.#bytes)

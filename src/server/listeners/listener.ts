@@ -87,7 +87,10 @@ export class Listener {
       if (this.#handle === undefined) this.#early.add(socket)
       else this.#handle(socket)
     }
-    this.#socket = new AcceptingSocket({ address, log, limit, reusePort, onConnection })
+    // A batch would displace the connections beyond the memory budget before they are served.
+    const isThrottled = (): boolean => options.memory?.hasExcess === true
+    const socketOptions = { address, log, limit, reusePort, isThrottled, onConnection }
+    this.#socket = new AcceptingSocket(socketOptions)
   }
 
   /** Binds the address. Rejects with the system error, such as "address already in use". */

@@ -6,6 +6,8 @@ import { afterEach, expect, test } from 'vitest'
 import type { Log, LogFields } from '../../../src/ports/log.js'
 import { TcpProxy, type TcpRemote } from '../../../src/proxy/tcp/tcp-proxy.js'
 import { freePort } from '../../interop/support/ports.js'
+import { connectAll, IterationCounter } from '../../support/connection-storm.js'
+import { linuxTest } from '../../support/systems.js'
 
 const closing: (() => void)[] = []
 afterEach(() => {
@@ -130,4 +132,14 @@ test('the client is disconnected if no remote is reachable, and only until one i
   closing.push(() => back.close())
   await new Promise<void>((resolve) => back.listen(dead, '127.0.0.1', resolve))
   expect(await say1(port, '')).toBe('back')
+})
+
+linuxTest('waiting connections are accepted in batches', async () => {
+  const proxy = proxyTo([])
+  const counter = new IterationCounter()
+  proxy.server.on('connection', () => counter.add())
+  const clients = connectAll({ host: '127.0.0.1', port: await listen(proxy.server) }, 100)
+  closing.push(clients.destroy)
+  await counter.reach(100)
+  expect(counter.largestBatch).toBeGreaterThan(4)
 })
