@@ -48,6 +48,7 @@ test.each([
   ['/v3/kv/range', '{"key":"Zm9v","revision":99}'],
   ['/v3/kv/range', '{"key":"é"}'],
   ['/v3/kv/range', ''],
+  ['/v3/kv/range', '{"key":"Zm9v"}', 'Connection: close\r\n'],
   ['/v3/kv/put', '{"value":"Zm9v"}'],
   ['/v3/kv/txn', '{"success":[{"request_range":{"key":"Zm9v"}}]}'],
   ['/v3/kv/deleterange', '{"key":"Zm9v"}', 'Authorization: Bearer x.1\r\n'],

@@ -235,7 +235,7 @@ describe('enforcement', () => {
   })
 
   test.each([
-    ['Node', 'Connection: close\r\n'],
+    ['Node', 'TE: trailers\r\n'],
     ['the fast path', ''],
   ])('a client that disconnects %s during the password check leaves no waiter', async (_name, more) => {
     await enable()

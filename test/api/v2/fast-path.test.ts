@@ -136,6 +136,31 @@ describe('the fast path', () => {
     expect(fast).not.toBe('')
   })
 
+  test.each([
+    ['a read', '/', 200],
+    ['an error', '/none', 404],
+    ['a watch', '/a?wait=true&waitIndex=1', 200],
+    ['a chunked listing', '/d', 200],
+  ])('%s with Connection: close is served, and no later request runs', async (_, path, status) => {
+    const set = (key: string, value: string): unknown =>
+      server.source.current.set({ path: `/1${key}`, nowMs: 0, value, isDirectory: false })
+    set('/a', 'x')
+    for (let at = 0; at < 100; at++) set(`/d/${at}`, 'x'.repeat(6000))
+    let handedOver = 0
+    server.app.server.on('connection', () => handedOver++)
+    const socket = open(fastPathPort)
+    socket.write(read(path).replace(HOST, `${HOST}Connection: Close\r\n`) + put('/b', 'value=1'))
+    let text = ''
+    for await (const chunk of socket) text += String(chunk)
+    expect(text.match(/HTTP\/1\.1 \d+|^connection: .*/gim)).toEqual([
+      `HTTP/1.1 ${status}`,
+      'Connection: close',
+    ])
+    expect(text).toMatch(/}\n(?:\r\n0\r\n\r\n)?$/)
+    expect(handedOver).toBe(0)
+    expect(await exchange(fastPathPort, [read('/b')], 1)).toContain('404 Not Found')
+  })
+
   test('a half-close in the middle of a body gets 400, as from Node', async () => {
     const texts = [fastPathPort, nodePort].map(async (port) => {
       const socket = connect({ port, host: '127.0.0.1', allowHalfOpen: true })

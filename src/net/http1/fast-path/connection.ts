@@ -1,8 +1,8 @@
 /**
- * The HTTP/1.1 fast path: serves the most frequent requests on keep-alive connections directly from
- * the socket, and writes the responses of one event-loop iteration together. The first request that
- * it cannot serve (another path, unusual headers, headers split across reads) hands the connection
- * to Node's HTTP server for good.
+ * The HTTP/1.1 fast path: serves the most frequent requests directly from the socket, and writes
+ * the responses of one event-loop iteration together. The first request that it cannot serve
+ * (another path, unusual headers, headers split across reads) hands the connection to Node's HTTP
+ * server for good.
  *
  * Measured on v2 keys, Node's HTTP server costs several times the CPU of the read itself, and
  * doubles the memory of a waiting client.
@@ -94,6 +94,8 @@ class FastPathConnection implements Reply, ChunkWriter {
   #isAdvancing = false
   /** The client has half-closed the connection. */
   #isEnded = false
+  /** Which message has a `Connection: close` header. The current response is then the last. */
+  #closedBy: 'request' | 'response' | undefined
   #authorization = ''
   /** Set during a chunked response. */
   #listener: ChunkListener | undefined
@@ -212,6 +214,7 @@ class FastPathConnection implements Reply, ChunkWriter {
     this.#rest = request.length < bytes.length ? bytes.subarray(request.length) : undefined
     this.#state = 'responding'
     this.#authorization = request.authorization
+    if (request.isLast) this.#closedBy = 'request'
     const { method, target, baseHeaders, form, call } = request
     if (call === undefined) keys?.respond({ method, target, reply: this, baseHeaders, form })
     else calls?.respond(call.path, call.body, this, baseHeaders)
@@ -233,14 +236,8 @@ class FastPathConnection implements Reply, ChunkWriter {
     const { headerCache } = this.#fastPath
     const start = headerCache.start(status, baseHeaders)
     const head = `${start}${headerCache.lines(more)}${headerCache.dateAndLength}`
-    const isLast = more.includes('Connection')
-    // No request may run after a response with `Connection: close` (RFC 9112 9.6).
-    if (isLast) this.#rest = undefined
+    if (more.includes('Connection')) this.#closedBy = 'response'
     this.#respond(head, body, false)
-    if (!isLast) return
-    this.flushOutput()
-    this.#closed()
-    this.#socket.destroySoon()
   }
 
   sendWithIndexes(
@@ -256,18 +253,34 @@ class FastPathConnection implements Reply, ChunkWriter {
     this.#respond(`${start}${etcdIndex}\r\nX-Raft-Index: ${raftIndex}${end}`, body, isAscii)
   }
 
+  get #closeLine(): string {
+    return this.#closedBy === 'request' ? 'Connection: close\r\n' : ''
+  }
+
   /** `head` ends with `Content-Length: `. */
   #respond(head: string, body: string, isAscii: boolean): void {
     if (this.#state === 'gone' || !this.#socket.writable) return
     const bytes = isAscii ? body.length : Buffer.byteLength(body)
+    const end = this.#closedBy === 'request' ? `\r\n${this.#closeLine}\r\n` : HEADERS_END
     if (this.#outgoing === '') {
       this.#fastPath.flushSoon(this)
-      this.#outgoing = `${head}${bytes}${HEADERS_END}${body}`
-    } else this.#outgoing += `${head}${bytes}${HEADERS_END}${body}`
+      this.#outgoing = `${head}${bytes}${end}${body}`
+    } else this.#outgoing += `${head}${bytes}${end}${body}`
     if (bytes !== body.length) this.#isAscii = false
     if (this.#outgoing.length > OUTGOING_LENGTH_MAX) this.flushOutput()
-    this.#state = 'reading'
-    this.#advance()
+    this.#responded()
+  }
+
+  /** No request may run after a response with `Connection: close` (RFC 9112 9.6). */
+  #responded(): void {
+    if (this.#closedBy !== undefined) {
+      this.flushOutput()
+      this.#closed()
+      this.#socket.destroySoon()
+    } else {
+      this.#state = 'reading'
+      this.#advance()
+    }
   }
 
   /** Writes the buffered output. Headers are always ASCII: etcd's own, and CORS origins. */
@@ -284,7 +297,7 @@ class FastPathConnection implements Reply, ChunkWriter {
     const { headerCache } = this.#fastPath
     const { etcdIndex, raftIndex, term } = indexes
     const start = headerCache.indexedStart(200, baseHeaders)
-    const end = `X-Raft-Term: ${term}\r\n${headerCache.date}${CHUNKED}`
+    const end = `X-Raft-Term: ${term}\r\n${headerCache.date}${this.#closeLine}${CHUNKED}`
     this.#outgoing += `${start}${etcdIndex}\r\nX-Raft-Index: ${raftIndex}\r\n${end}`
     this.#listener = listener
     return this
@@ -297,7 +310,7 @@ class FastPathConnection implements Reply, ChunkWriter {
   ): ChunkWriter {
     const { headerCache } = this.#fastPath
     const start = `${headerCache.start(200, baseHeaders)}${headerText(toHeaderList(head))}`
-    this.#outgoing += `${start}${headerCache.date}${CHUNKED}`
+    this.#outgoing += `${start}${headerCache.date}${this.#closeLine}${CHUNKED}`
     this.#listener = listener
     this.#isFinite = true
     return this
@@ -322,9 +335,7 @@ class FastPathConnection implements Reply, ChunkWriter {
     if (text !== '') this.#writeChunk(text)
     this.#outgoing += '0\r\n\r\n'
     this.flushOutput()
-    if (this.#state === 'gone') return
-    this.#state = 'reading'
-    this.#advance()
+    if (this.#state !== 'gone') this.#responded()
   }
 
   /** RFC 9112 7.1. */

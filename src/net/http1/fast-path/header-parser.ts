@@ -16,6 +16,8 @@ export interface SimpleHeaders {
   readonly authorization: string
   /** Whether there is a `Grpc-*` header. */
   readonly hasGrpc: boolean
+  /** Whether there is a `Connection: close` header. */
+  readonly isLast: boolean
   /** Bytes of the body; 0 when there is none. */
   readonly contentLength: number
 }
@@ -24,7 +26,7 @@ export interface SimpleHeaders {
  * Headers left to Node: other framing, upgrades, interim responses and the console's credentials.
  */
 const UNUSUAL = new Set([
-  ...['transfer-encoding', 'upgrade', 'expect', 'connection', 'trailer', 'te'],
+  ...['transfer-encoding', 'upgrade', 'expect', 'trailer', 'te'],
   ETCD_AUTHORIZATION,
 ])
 /** Headers that the fast path uses. Each may occur only once. */
@@ -44,13 +46,16 @@ const FIELD = new RegExp(`^(${NAME}):[ \\t]*(?:(${VALUE})[ \\t]*)?$`)
 export function parseSimpleHeaders(block: string): SimpleHeaders | undefined {
   const found = new Map<string, string>()
   let hasGrpc = false
+  let isLast = false
   for (const line of block.split('\r\n')) {
     const match = FIELD.exec(line)
     const name = match?.[1]?.toLowerCase()
     if (name === undefined) return undefined
     const value = match?.[2] ?? ''
-    if (UNUSUAL.has(name) && !(name === 'connection' && /^keep-alive$/i.test(value))) {
-      return undefined
+    if (UNUSUAL.has(name)) return undefined
+    if (name === 'connection') {
+      if (/^close$/i.test(value)) isLast = true
+      else if (!/^keep-alive$/i.test(value)) return undefined
     }
     hasGrpc ||= name.startsWith('grpc-')
     if (!KNOWN.has(name)) continue
@@ -71,6 +76,7 @@ export function parseSimpleHeaders(block: string): SimpleHeaders | undefined {
     formKind: formKind(found.get('content-type')),
     authorization: found.get('authorization') ?? '',
     hasGrpc,
+    isLast,
     contentLength: Number(length),
   }
 }

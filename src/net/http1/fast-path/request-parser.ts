@@ -33,6 +33,8 @@ interface SimpleRequest {
   readonly baseHeaders: HeaderList
   readonly form: FormBody | undefined
   readonly authorization: string
+  /** Whether the client wants the connection closed after the response. */
+  readonly isLast: boolean
   /** Set for a POST route; `method`, `target` and `form` are then unused. */
   readonly call: PostCall | undefined
   /** Bytes of headers and body. If fewer were read, `form` and `call` hold a partial body. */
@@ -82,8 +84,8 @@ export class SimpleRequestParser {
     if (fields.contentLength > FAST_PATH_BODY_BYTES_MAX) return undefined
     const hasForm = method === 'PUT' || method === 'POST'
     const form = hasForm ? plainForm(fields, bytes, bodyStart) : undefined
-    const { authorization } = fields
-    return { method, target, baseHeaders, form, length, authorization, call: undefined }
+    const { authorization, isLast } = fields
+    return { method, target, baseHeaders, form, length, authorization, isLast, call: undefined }
   }
 
   #parseCall(text: string, bytes: Buffer): SimpleRequest | undefined {
@@ -103,7 +105,7 @@ export class SimpleRequestParser {
       ? text.slice(bodyStart, length)
       : bytes.toString('latin1', bodyStart, length)
     const call = { path, body }
-    const { authorization } = fields
+    const { authorization, isLast } = fields
     return {
       method: 'POST',
       target: NO_TARGET,
@@ -111,6 +113,7 @@ export class SimpleRequestParser {
       form: undefined,
       length,
       authorization,
+      isLast,
       call,
     }
   }
