@@ -79,13 +79,17 @@ export function matchesHost({ dnsNames, ipAddresses }: CertificateNames, host: s
   return dnsNames.some((pattern) => matchesName(pattern, host))
 }
 
+/** Whether only some names are allowed. */
+export const hasAllowlist = ({ allowedCommonNames, allowedHostnames }: AllowedNames): boolean =>
+  allowedCommonNames.length > 0 || allowedHostnames.length > 0
+
 /** Why the allowlist rejects these names, or `undefined`. */
 export function nameProblem(
   names: CertificateNames | undefined,
   allowed: AllowedNames,
 ): string | undefined {
   const { allowedCommonNames, allowedHostnames } = allowed
-  if (allowedCommonNames.length === 0 && allowedHostnames.length === 0) return undefined
+  if (!hasAllowlist(allowed)) return undefined
   if (names === undefined) return NOT_ALLOWED
   if (allowedCommonNames.length > 0 && !allowedCommonNames.includes(names.commonName))
     return NOT_ALLOWED

@@ -1,6 +1,6 @@
 import type { TLSSocket } from 'node:tls'
 import type { Certificate } from './certificate.js'
-import { type AllowedNames, nameProblem, namesOf } from './certificate-names.js'
+import { type AllowedNames, hasAllowlist, nameProblem, namesOf } from './certificate-names.js'
 import { timeProblem, verifyPath } from './certificate-path.js'
 import { ALERT, type Alert } from './handshake-alert.js'
 import { linkedChain, presentedChain, presentedChainLeaks } from './peer-chain.js'
@@ -55,8 +55,8 @@ export class ClientVerifier {
    * `requestCert` and without `rejectUnauthorized`.
    */
   verify(socket: TLSSocket): VerificationFailure | undefined {
-    const names = namesOf(socket.getPeerCertificate())
-    if (names === undefined) {
+    const leaf = socket.getPeerCertificate()
+    if (Object.keys(leaf).length === 0) {
       const isTls13 = socket.getProtocol() === 'TLSv1.3'
       const alert = isTls13 ? ALERT.certificateRequired : ALERT.handshakeFailure
       return { reason: "tls: client didn't provide a certificate", alert }
@@ -65,8 +65,9 @@ export class ClientVerifier {
     const triesLinked = presentedChainLeaks() && !this.#rules.hasHadIssuerCycle()
     const isAccepted = triesLinked && this.#acceptsLinkedChain(socket)
     const failure = isAccepted ? undefined : this.#verifyChain(socket, presentedChain(socket))
-    if (failure !== undefined) return failure
-    const reason = nameProblem(names, this.#rules)
+    // Reading the names parses the certificate a second time.
+    if (failure !== undefined || !hasAllowlist(this.#rules)) return failure
+    const reason = nameProblem(namesOf(leaf), this.#rules)
     return reason === undefined ? undefined : { reason, alert: ALERT.badCertificate }
   }
 
