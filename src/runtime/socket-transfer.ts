@@ -26,6 +26,7 @@ export interface Handle {
   pendingHandle?: Handle | null
   onread: (bytes: ArrayBuffer | undefined) => void
   open(fd: number): number
+  readStart(): number
   readStop(): number
   close(): void
   writeLatin1String(request: WriteRequest, text: string, handle?: Handle): number

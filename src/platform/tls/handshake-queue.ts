@@ -1,5 +1,6 @@
 import type { Socket } from 'node:net'
 import type { Server } from 'node:tls'
+import { HandshakeReads } from '../../runtime/handshake-reads.js'
 import { setTimeout } from '../timers.js'
 
 /** Handshakes of one listener that may be in flight, and so start in one event-loop iteration. */
@@ -21,6 +22,7 @@ export class HandshakeQueue {
   readonly #server: Server
   /** Oldest first. Each function stops reading, and returns the bytes to the socket. */
   readonly #waiting = new Map<Socket, () => void>()
+  readonly #reads = new HandshakeReads()
   #inFlightCount = 0
   #isScheduled = false
   #isTimerSet = false
@@ -29,6 +31,7 @@ export class HandshakeQueue {
     this.#server = server
     const onSettled = (): void => this.#release(1)
     server.on('secureConnection', onSettled).on('tlsClientError', onSettled)
+    server.on('secureConnection', (socket) => this.#reads.delete(socket))
   }
 
   /**
@@ -87,6 +90,7 @@ export class HandshakeQueue {
       this.#inFlightCount++
       stopReading()
       this.#server.emit('connection', socket)
+      this.#reads.add(socket)
     }
   }
 }

@@ -36,13 +36,14 @@ test('handshakes start in order, when earlier ones finish, fail or stall', async
     expect(started.map((socket) => sockets.indexOf(socket))).toEqual([...Array(count).keys()])
   }
   await expectStarted(HANDSHAKES_IN_FLIGHT_MAX)
-  server.emit('secureConnection')
+  server.emit('secureConnection', {})
   server.emit('tlsClientError')
   await expectStarted(HANDSHAKES_IN_FLIGHT_MAX + 2)
   vi.runOnlyPendingTimers()
   await expectStarted(2 * HANDSHAKES_IN_FLIGHT_MAX + 2)
   // The stalled ones finish too, which must not enlarge the window.
-  for (let count = 0; count < 2 * HANDSHAKES_IN_FLIGHT_MAX; count++) server.emit('secureConnection')
+  for (let count = 0; count < 2 * HANDSHAKES_IN_FLIGHT_MAX; count++)
+    server.emit('secureConnection', {})
   await expectStarted(3 * HANDSHAKES_IN_FLIGHT_MAX + 2)
 })
 

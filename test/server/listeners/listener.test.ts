@@ -5,6 +5,7 @@ import { once } from 'node:events'
 import { mkdirSync, rmSync } from 'node:fs'
 import { connect, type Socket } from 'node:net'
 import { join } from 'node:path'
+import { Duplex } from 'node:stream'
 import { connect as connectTls } from 'node:tls'
 import { afterAll, afterEach, beforeAll, describe, expect, onTestFinished, test, vi } from 'vitest'
 import { MemoryBudget } from '../../../src/base/scheduling/memory-budget.js'
@@ -335,4 +336,36 @@ test('clients that waited for the start get their handshakes a few per iteration
   expect(await Promise.all(responses)).toEqual(Array(40).fill('http2'))
   expect(counter.total).toBe(40)
   expect(counter.largestBatch).toBeLessThanOrEqual(16)
+})
+
+test('stalled handshakes that all continue at once are spread over iterations', async () => {
+  const counter = new IterationCounter()
+  const admit = async (): Promise<undefined> => void counter.add()
+  const port = await listen({ tls, admit, handshakeTimeoutMs: 120_000 })
+  const held: (() => void)[] = []
+  const responses = Array.from({ length: 100 }, () => {
+    const raw = connect(port, '127.0.0.1').on('error', () => undefined)
+    let writeCount = 0
+    const socket = new Duplex({
+      read: () => undefined,
+      write(chunk, _encoding, done) {
+        const send = (): void => void raw.write(chunk, done)
+        // The first write is the ClientHello.
+        if (++writeCount === 2) held.push(send)
+        else send()
+      },
+    })
+    raw.on('data', (chunk) => socket.push(chunk))
+    const options = {
+      socket,
+      rejectUnauthorized: false,
+      ALPNProtocols: ['h2'],
+      ecdhCurve: 'X25519',
+    }
+    return firstText(connectTls(options))
+  })
+  await expect.poll(() => held.length).toBe(100)
+  for (const send of held) send()
+  expect(await Promise.all(responses)).toEqual(Array(100).fill('http2'))
+  expect(counter.largestBatch).toBeLessThanOrEqual(64)
 })
