@@ -3,7 +3,7 @@ import type { TLSSocket } from 'node:tls'
 import { handleOf } from './socket-transfer.js'
 import { isRuntimeTuningEnabled } from './tuning.js'
 
-/** Unfinished handshakes that are read at a time. More must be read than started, or they pile up. */
+/** Handshakes that are read at a time. More must be read than started, or they pile up. */
 export const HANDSHAKE_READS_MAX = 64
 /** How long they are read before the next ones, ms; at least one event-loop iteration. */
 const ROTATION_MS = 5

@@ -19,7 +19,7 @@ interface AcceptingSocketOptions {
   readonly limit?: ConnectionLimit | undefined
   /** Sets SO_REUSEPORT. Default: false. */
   readonly reusePort?: boolean | undefined
-  /** While this is true, only one connection is accepted per event-loop iteration. Default: never. */
+  /** While this is true, one connection is accepted per event-loop iteration. Default: never. */
   readonly isThrottled?: (() => boolean) | undefined
   /** Receives a new connection, from which nothing has been read. */
   readonly onConnection: (socket: Socket) => void
