@@ -2,6 +2,7 @@ import type { Socket } from 'node:net'
 import type { TLSSocket } from 'node:tls'
 import { invariant } from '../../base/invariant.js'
 import { AcceptedSockets } from '../../platform/sockets/accepted-sockets.js'
+import { HandshakeQueue } from '../../platform/sockets/handshake-queue.js'
 import {
   type ConnectionTargets,
   FIRST_BYTES_TIMEOUT_MS,
@@ -11,7 +12,6 @@ import {
   TLS_HANDSHAKE,
 } from '../../platform/sockets/protocol-detection.js'
 import { NO_TLS } from '../../platform/tls/handshake-error.js'
-import { HandshakeQueue } from '../../platform/tls/handshake-queue.js'
 import { RejectionLog, rejectedCaller } from '../../platform/tls/rejection-log.js'
 import { createSecureServer } from '../../platform/tls/secure-server.js'
 import type { TlsIdentity } from '../../platform/tls/tls.js'

@@ -8,12 +8,12 @@ import { GrpcServer } from '../../net/grpc/server.js'
 import type { SocketOrigin } from '../../net/http2/memory-socket.js'
 import { Http1Bridge } from '../../net/http2/server/http1-bridge.js'
 import { AcceptedSockets } from '../../platform/sockets/accepted-sockets.js'
+import { HandshakeQueue } from '../../platform/sockets/handshake-queue.js'
 import {
   type ConnectionTargets,
   FirstBytes,
   HANDSHAKE_TIMEOUT_MS,
 } from '../../platform/sockets/protocol-detection.js'
-import { HandshakeQueue } from '../../platform/tls/handshake-queue.js'
 import { rejectedCaller } from '../../platform/tls/rejection-log.js'
 import { createSecureServer } from '../../platform/tls/secure-server.js'
 import { TlsIdentity } from '../../platform/tls/tls.js'

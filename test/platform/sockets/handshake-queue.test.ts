@@ -10,7 +10,7 @@ import {
   HANDSHAKES_WAITING_MAX,
   HandshakeQueue,
   WAITING_BYTES_MAX,
-} from '../../../src/platform/tls/handshake-queue.js'
+} from '../../../src/platform/sockets/handshake-queue.js'
 import { nextIteration } from '../../support/connection-storm.js'
 
 beforeEach(() => void vi.useFakeTimers({ toFake: ['setTimeout'] }))
