@@ -10,6 +10,7 @@ import { INT64, parseInteger } from '../cli/go-value.js'
 import { CONNECTION_HEADERS } from '../net/http1/connection-headers.js'
 import { NO_SCHEMAS } from '../net/http1/no-schemas.js'
 import type { Log } from '../ports/log.js'
+import { AcceptBatcher } from '../runtime/accept-batcher.js'
 import { enableKeepAlive } from '../runtime/tcp-keep-alive.js'
 import { type KeysUpstream, UpstreamUnavailable } from './keys-upstream.js'
 import { parseRegistryKey, REGISTRY } from './registry-key.js'
@@ -190,6 +191,8 @@ export function createDiscoveryService(options: DiscoveryServiceOptions): Fastif
       return server
     },
   })
+  const batcher = new AcceptBatcher(app.server)
+  app.addHook('preClose', async () => batcher.closeDuplicates())
   app.removeAllContentTypeParsers()
   app.addContentTypeParser('*', { parseAs: 'buffer' }, (_request, body, done) => done(null, body))
   app.setNotFoundHandler((request, reply) => {

@@ -16,11 +16,14 @@ import { createDiscoveryService } from '../../src/discovery/discovery-service.js
 import { KeysUpstream } from '../../src/discovery/keys-upstream.js'
 import { REFUSING_URL } from '../client/refusing-url.js'
 import { CERTIFICATE, KEY } from '../net/peer/tls-fixture.js'
+import { connectAll, IterationCounter } from '../support/connection-storm.js'
+import { linuxTest } from '../support/systems.js'
 
 const TOKEN = '0123456789abcdef0123456789abcdef'
 const log = { isDebugEnabled: false, debug() {}, info() {}, warn() {}, error() {} }
 
 let keys: Server
+let server: Server
 let url: string
 let asked: string[]
 let answer: (request: IncomingMessage, response: ServerResponse, body: string) => void
@@ -38,6 +41,7 @@ async function serve(
     log,
     ...other,
   })
+  server = app.server
   url = await app.listen({ port: 0, host: '127.0.0.1' })
   close = async () => {
     await app.close()
@@ -265,4 +269,13 @@ describe('keys', () => {
     expect(await text('/health')).toBe('200 OK')
     expect(asked[1]).toBe(`DELETE /v2/keys/_etcd/registry/${TOKEN}?recursive=true `)
   })
+})
+
+linuxTest('waiting connections are accepted in batches', async () => {
+  const counter = new IterationCounter()
+  server.on('connection', () => counter.add())
+  const clients = connectAll({ host: '127.0.0.1', port: Number(new URL(url).port) }, 100)
+  await counter.reach(100)
+  clients.destroy()
+  expect(counter.largestBatch).toBeGreaterThan(4)
 })
