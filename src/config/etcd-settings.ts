@@ -59,6 +59,12 @@ export interface EtcdSettings {
    */
   readonly quotaBackendBytes?: number | undefined
   /**
+   * Compact the oldest history when this member nears its quota or its memory limit, but
+   * never history that is younger than this, such as 5m (0s: disabled).
+   * Default `0s`.
+   */
+  readonly pressureCompactionRetention?: number | string | undefined
+  /**
    * While this member is the leader, disarm the NOSPACE alarm once the backend of every
    * member is at most 75% of its quota.
    * Default `false`.

@@ -151,6 +151,8 @@ function storage(settings: Settings) {
     walFilesMax: settings.get('max-wals'),
     /** Undefined means no quota. */
     quotaBackendBytes: quotaBytes < 0 ? undefined : quotaBytes || QUOTA_BYTES_DEFAULT,
+    /** 0 disables compactions under pressure. */
+    pressureCompactionRetentionMs: settings.get('pressure-compaction-retention'),
     autoDisarmNoSpace: settings.get('auto-disarm-nospace'),
     autoRepair: settings.get('auto-repair'),
     backendBatchIntervalMs: orDefault(settings.get('backend-batch-interval'), 1000),

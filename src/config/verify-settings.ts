@@ -32,6 +32,16 @@ const clientThreads: Check = (settings) => {
     : `--client-threads must be between -1 and ${CLIENT_THREADS_MAX}`
 }
 
+/** A number without a unit in a configuration file means nanoseconds, and would retain nothing. */
+const PRESSURE_RETENTION_MS_MIN = 1000
+
+const pressureCompaction: Check = (settings) => {
+  const retentionMs = settings.get('pressure-compaction-retention')
+  return retentionMs === 0 || retentionMs >= PRESSURE_RETENTION_MS_MIN
+    ? undefined
+    : `--pressure-compaction-retention must be 0s, or at least ${goDuration(PRESSURE_RETENTION_MS_MIN)}`
+}
+
 /** The effective log outputs. */
 export function logOutputs(settings: Settings): readonly string[] {
   const outputs = settings.get('log-outputs')
@@ -218,6 +228,7 @@ const afterLevel: readonly Check[] = [
   advertiseClient,
   background,
   tlsVersions,
+  pressureCompaction,
 ]
 
 function firstProblem(checks: readonly Check[], settings: Settings): SettingsProblem | undefined {

@@ -1,5 +1,10 @@
 import { type Examination, listed } from './examination.js'
 import type { Finding } from './finding.js'
+import {
+  lacksPressureCompaction,
+  pressureObstacle,
+  SUGGESTED_PRESSURE_FLAG,
+} from './pressure-compaction.js'
 
 const what = 'Memory use is near the limit, so writes that add data fail with "too many requests".'
 const remedy =
@@ -9,8 +14,21 @@ const remedy =
 
 /** Reports the members that reject writes for lack of memory. */
 export function checkMemory({ observations }: Examination): readonly Finding[] {
-  const names = observations.flatMap(({ name, metrics }) =>
-    metrics?.value('etcd_server_memory_pressure') === 1 ? name : [],
+  const full = observations.filter(
+    ({ metrics }) => metrics?.value('etcd_server_memory_pressure') === 1,
   )
-  return names.length === 0 ? [] : [{ severity: 'broken', about: listed(names), what, remedy }]
+  if (full.length === 0) return []
+  const [obstacle] = full.flatMap((member) => pressureObstacle(member, 'memory') ?? [])
+  const cause = obstacle?.isLiveData ? 'Live keys or clients take the memory.' : undefined
+  const prevention = full.every(lacksPressureCompaction)
+    ? `. If old revisions take the memory, start these members with ${SUGGESTED_PRESSURE_FLAG}`
+    : ''
+  return [
+    {
+      severity: 'broken',
+      about: listed(full.map(({ name }) => name)),
+      what: [what, cause, obstacle?.sentence].filter(Boolean).join(' '),
+      remedy: remedy + prevention,
+    },
+  ]
 }

@@ -4,6 +4,13 @@ import { positional, shellWord } from '../base/format/shell-word.js'
 import { largestTenants } from './check-tenants.js'
 import { type Examination, isUp, isVoter, listed, type Observation } from './examination.js'
 import type { Finding } from './finding.js'
+import {
+  compactsUnderPressure,
+  lacksPressureCompaction,
+  PRESSURE_FLAG,
+  pressureObstacle,
+  SUGGESTED_PRESSURE_FLAG,
+} from './pressure-compaction.js'
 import { etcdctl } from './suggestion.js'
 
 /** The default quota. */
@@ -70,6 +77,8 @@ interface Plan {
   readonly commands: readonly string[]
   /** Whether the commands alone free the space. */
   readonly isComplete: boolean
+  /** Whether the member will do this by itself, in time. */
+  readonly isAutomatic?: boolean
 }
 
 /** Learners reject the call. */
@@ -92,8 +101,17 @@ function defragmentPlan(examination: Examination, fullest: Space, full: readonly
   }
 }
 
-function compactionPlan(examination: Examination, { inUseBytes }: Space, revision: number): Plan {
+/** How to keep history from filling the backend of this member again. */
+function prevention({ observations }: Examination, member: Observation): string {
+  if (compactsUnderPressure(member)) return `lower ${PRESSURE_FLAG}, or raise --quota-backend-bytes`
+  return observations.filter(isUp).every(lacksPressureCompaction)
+    ? `start all members with ${SUGGESTED_PRESSURE_FLAG}`
+    : 'set --auto-compaction-retention'
+}
+
+function compactionPlan(examination: Examination, space: Space, revision: number): Plan {
   const { liveBytes, observations } = examination
+  const { inUseBytes, observation } = space
   const compact = ['compaction', String(revision), '--physical']
   return {
     cause:
@@ -103,12 +121,13 @@ function compactionPlan(examination: Examination, { inUseBytes }: Space, revisio
           `${humanSize(liveBytes)}.`,
     remedy:
       'free the quota by discarding all old revisions, which makes lagging watchers fail; to ' +
-      'prevent a recurrence, set --auto-compaction-retention',
+      `prevent a recurrence, ${prevention(examination, observation)}`,
     commands: [
       etcdctl(examination, compact, { isSlow: true }),
       ...defragment(examination, needingDefragmentation(observations)),
     ],
     isComplete: true,
+    isAutomatic: compactsUnderPressure(observation),
   }
 }
 
@@ -144,6 +163,7 @@ function planFor(
   const inUseBytes = quotaUsageOf(observation) ?? fullest.inUseBytes
   const defragmentOnly = defragmentPlan(examination, fullest, [fullest, ...others])
   if (inUseBytes < FILLED * quotaBytes) return defragmentOnly
+  if (pressureObstacle(observation, 'quota')?.isLiveData) return liveKeysPlan(examination, fullest)
   const revision = observation.status?.header?.revision ?? 0
   const compacted = observation.metrics?.value('etcd_debugging_mvcc_compact_revision') ?? 0
   const liveBytesMax = Math.min(targetShare * quotaBytes, (1 - HISTORY_SHARE_MIN) * inUseBytes)
@@ -169,6 +189,8 @@ function checkQuota(examination: Examination): readonly Finding[] {
   }
   const isUrgent = isAlarmed || shareOf(fullest) >= NEARLY_FULL
   const plan = planFor(examination, [fullest, ...others], isUrgent ? NEARLY_FULL : FILLED)
+  const obstacle = pressureObstacle(fullest.observation, 'quota')?.sentence
+  if (!isUrgent && plan.isAutomatic && obstacle === undefined) return []
   const usage =
     `The backend uses ${humanSize(fullest.usedBytes)}, ${Math.round(shareOf(fullest) * 100)}% of ` +
     'its quota.'
@@ -177,7 +199,7 @@ function checkQuota(examination: Examination): readonly Finding[] {
     {
       severity: isAlarmed ? 'broken' : isUrgent ? 'danger' : 'advice',
       about: listed(full.map(({ observation }) => observation.name)),
-      what: [state, plan.cause, largestTenants(examination)].filter(Boolean).join(' '),
+      what: [state, plan.cause, obstacle, largestTenants(examination)].filter(Boolean).join(' '),
       remedy: plan.remedy,
       commands: [...plan.commands, ...(isAlarmed && plan.isComplete ? [disarm] : [])],
     },
@@ -216,6 +238,7 @@ function checkQuotas({ observations }: Examination): readonly Finding[] {
 
 function checkCompaction(examination: Examination): readonly Finding[] {
   const { observations, nowMs } = examination
+  if (observations.some(compactsUnderPressure)) return []
   for (const { metrics, status } of observations) {
     const revision = metrics?.value('etcd_debugging_mvcc_current_revision')
     const compacted = metrics?.value('etcd_debugging_mvcc_compact_revision')

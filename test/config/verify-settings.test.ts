@@ -37,6 +37,10 @@ const verified: readonly (readonly [readonly string[], string])[] = [
     ['--enable-log-rotation', '--log-outputs=a', `--log-rotation-config-json=${rules}`],
     `invalid log rotation config: json: cannot unmarshal ${text}`,
   ]),
+  ...['-5m', '300ns'].map((text): [string[], string] => [
+    [`--pressure-compaction-retention=${text}`],
+    '--pressure-compaction-retention must be 0s, or at least 1s',
+  ]),
   [['--log-outputs='], 'open sink "": open : no such file or directory'],
   [['--log-format=x'], 'unknown log format: x, supported values json, console'],
   [

@@ -6,6 +6,10 @@ import { type ClusterMember, encodeAttributes } from '../../src/core/membership/
 import type { Membership } from '../../src/core/membership/membership.js'
 import type { MemoryStorage } from '../../src/core/raft/memory-storage.js'
 import type { RawNode } from '../../src/core/raft/raw-node.js'
+import {
+  PRESSURE_CHECK_MS,
+  PressureCompactor,
+} from '../../src/member/backend/pressure-compactor.js'
 import { composeMember } from '../../src/member/compose/compose-member.js'
 import { makeDurableDirectory } from '../../src/member/compose/durable-directory.js'
 import type { StageDatabase } from '../../src/member/compose/engine-lifecycle.js'
@@ -48,7 +52,7 @@ import { SimulatedClock } from './world/clock.js'
 import { SimulatedDisk } from './world/disk.js'
 import { DiskDelays } from './world/disk-delays.js'
 import { SimulatedEngines } from './world/engine.js'
-import { SimulatedMemoryBudget } from './world/memory.js'
+import { SimulatedMemoryBudget, SimulatedMemoryUsage } from './world/memory.js'
 import type { Host, SimulatedNetwork } from './world/network.js'
 import { SimulatedPasswords } from './world/passwords.js'
 import type { Prng } from './world/prng.js'
@@ -144,6 +148,8 @@ export class SimulatedNode implements Host {
   tokens: SimpleTokens | undefined
   /** The memory budget of the current process. */
   memoryBudget = new SimulatedMemoryBudget()
+  /** Of the current process; undefined if the run does not compact under pressure. */
+  pressure: Readonly<{ compactor: PressureCompactor; memory: SimulatedMemoryUsage }> | undefined
   events: PeerEvents | undefined
   /** The Raft core of the current process, for inspection only. */
   raft: RawNode | undefined
@@ -385,8 +391,21 @@ export class SimulatedNode implements Host {
       if (incarnation % 3 === 0) {
         this.#every(SCRUB_INTERVAL_MS, () => member.isServing && member.backend.scrubSome())
       }
+      this.#compactUnderPressure(member)
       this.#publish(member)
     })
+  }
+
+  #compactUnderPressure(member: Member): void {
+    const { pressureCompaction } = this.#context.options
+    if (pressureCompaction === undefined) return
+    const { retentionMs, revisionsMax } = pressureCompaction
+    const memory = new SimulatedMemoryUsage(member, revisionsMax)
+    const { scheduler } = this.#processParts()
+    const log = this.#log()
+    const compactor = new PressureCompactor({ member, retentionMs, memory, scheduler, log })
+    this.pressure = { compactor, memory }
+    this.#every(PRESSURE_CHECK_MS, () => compactor.check())
   }
 
   /**

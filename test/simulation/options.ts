@@ -15,6 +15,8 @@ export interface SimulationOptions {
   readonly leaderPriorities?: readonly number[] | undefined
   /** Replaces `member.electionTicks` on single machines, in scenarios. */
   readonly electionTicksByPlace?: readonly number[]
+  /** Absent = members do not compact under pressure. */
+  readonly pressureCompaction?: PressureOptions | undefined
   readonly memberCount: number
   readonly clientCount: number
   readonly watcherCount: number
@@ -70,6 +72,12 @@ export interface SimulationOptions {
   readonly faultMeanMs: number
   /** How often each fault is drawn; 0 = never in this run. */
   readonly faults: Readonly<Record<FaultKind, number>>
+}
+
+export interface PressureOptions {
+  readonly retentionMs: number
+  /** The revisions in the key index at which a member's memory counts as full; 0 = never. */
+  readonly revisionsMax: number
 }
 
 export interface ListOptions {
@@ -279,9 +287,18 @@ export function swarm(seed: number): SimulationOptions {
     hasUsers: new Prng(seed).fork('users').perMille(USERS_PER_MILLE),
     autoRepair: new Prng(seed).fork('auto-repair').perMille(AUTO_REPAIR_PER_MILLE),
     leaderPriorities: drawPriorities(new Prng(seed).fork('leader-priorities'), options.memberCount),
+    pressureCompaction: drawPressure(new Prng(seed).fork('pressure-compaction')),
     world: drawWorld(new Prng(seed).fork('world')),
     faults: { ...options.faults, ...later },
   }
+}
+
+/** Chance that the members of a run compact under pressure. */
+const PRESSURE_PER_MILLE = 250
+
+function drawPressure(prng: Prng): PressureOptions | undefined {
+  if (!prng.perMille(PRESSURE_PER_MILLE)) return undefined
+  return { retentionMs: prng.pick([1000, 5000]), revisionsMax: prng.pick([0, 50, 300]) }
 }
 
 /** Chance that the members of a run have priorities. */

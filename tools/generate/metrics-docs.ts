@@ -53,6 +53,7 @@ The member also serves the standard \`process_*\` and \`nodejs_*\` metrics of No
 | \`etcd_server_heartbeat_interval_seconds\`, \`etcd_server_election_timeout_seconds\` | The [configured timeouts](../operate/sizing-tuning.md#tune-for-a-slow-network), for comparison between members |
 | \`etcd_server_leader_priority\`, \`etcd_server_leader_handover_pending\` | [The preferred leader](../operate/sizing-tuning.md#clusters-over-several-sites) |
 | \`etcd_server_log_lines_lost_total\` | [Log write failures](../operate/monitoring.md#log-write-failures) |
+| \`etcd_server_pressure_compaction*\` | [Compaction under pressure](../operate/maintenance.md#compaction-under-pressure) |
 | \`etcd_server_proposals_queued*\`, \`etcd_server_proposals_inflight_*\` | [Fair queuing of writes](../operate/sizing-tuning.md#fair-queuing-of-writes) |
 | \`etcd_server_release\` | [The installed release](../operate/install.md#check-the-installed-release) |
 | \`etcd_server_tenant_*\` | [Tenant usage and limits](../operate/tenants.md) |

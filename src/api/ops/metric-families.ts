@@ -173,6 +173,17 @@ export const FAMILIES = {
   etcd_server_dead_members_removed_total: counter(
     'Dead members that this member removed as the leader, after they had been replaced.',
   ),
+  etcd_server_pressure_compaction_retention_seconds: gauge(
+    'The value of --pressure-compaction-retention; 0 if it is disabled.',
+  ),
+  etcd_server_pressure_compactions_total: counter(
+    'Compactions that this member proposed because it neared its quota or its memory limit.',
+    ['cause'],
+  ),
+  etcd_server_pressure_compaction_blocked: gauge(
+    "1 while such a compaction would free too little, because of 'live_data' or the 'retention'.",
+    ['cause', 'reason'],
+  ),
   etcd_cluster_version: gauge(
     "Which version is running. 1 for 'cluster_version' label with current cluster version",
     ['cluster_version'],

@@ -57,6 +57,7 @@ export const COVERAGE_MARKS = [
   'member/leader-confirmed',
   'member/leader-in-doubt',
   'member/log-cut',
+  'member/pressure-compaction',
   'member/proposal-waits',
   'member/read-asked-again',
   'member/snapshot-installed',
@@ -83,6 +84,7 @@ export type ThresholdName =
   | 'admission/apply-lag-entries'
   | 'admission/batch-quanta'
   | 'admission/loaded-rounds'
+  | 'history/scanned-rows'
   | 'lease/step-keys'
   | 'member/answered-read-rounds'
   | 'member/forwarded-bytes'

@@ -138,6 +138,15 @@ export const memberFlags = [
     help: 'Backend size that raises an alarm and stops writes (0: 2 GiB; negative: no limit).',
   },
   {
+    name: 'pressure-compaction-retention',
+    kind: 'duration',
+    own: '1.1.0',
+    default: '0s',
+    help:
+      'Compact the oldest history when this member nears its quota or its memory limit, but\n' +
+      'never history that is younger than this, such as 5m (0s: disabled).',
+  },
+  {
     name: 'auto-disarm-nospace',
     kind: 'boolean',
     own: '0.10.0',

@@ -1,12 +1,15 @@
 import { LeaderGuard } from '../../api/v3/leader-guard.js'
+import { PRESSURE_CHECK_MS, PressureCompactor } from '../../member/backend/pressure-compactor.js'
 import { startMember } from '../../member/compose/start-member.js'
 import type { StartPoint } from '../../member/compose/start-point.js'
 import type { Member } from '../../member/member.js'
 import { fetchBackendUsage } from '../../net/peer/calls/backend-usage.js'
 import type { CallOptions } from '../../net/peer/calls/cluster-discovery.js'
 import type { PeerTransport } from '../../net/peer/peer-transport.js'
+import { anonymousBytes } from '../../platform/process/memory-use.js'
 import { AutoCompactor } from '../maintenance/auto-compactor.js'
 import { NOSPACE_CHECK_MS, NoSpaceDisarmer } from '../maintenance/nospace-disarmer.js'
+import { exportPressureCompactions } from '../metrics/pressure-compaction-metrics.js'
 import { memberFields } from '../startup/log-fields.js'
 import type { ServerParts } from './server-parts.js'
 
@@ -45,7 +48,29 @@ export function runMember(
     const compactor = new AutoCompactor(member, autoCompaction, server.log)
     server.closers.add('compaction', () => compactor.stop())
   }
+  if (server.config.pressureCompactionRetentionMs > 0) compactUnderPressure(server, member)
   return guard
+}
+
+function compactUnderPressure(server: ServerParts, member: Member): void {
+  const { config, log, memory: guard, metrics, timers } = server
+  const compactor = new PressureCompactor({
+    member,
+    retentionMs: config.pressureCompactionRetentionMs,
+    memory: guard && {
+      get usedShare() {
+        return guard.usedShare
+      },
+      get isUnderPressure() {
+        return guard.isUnderPressure
+      },
+      usedBytes: anonymousBytes,
+    },
+    scheduler: timers,
+    log,
+  })
+  exportPressureCompactions(metrics, compactor, config.pressureCompactionRetentionMs)
+  timers.every(PRESSURE_CHECK_MS, () => compactor.check())
 }
 
 function closeFailedMember({ timers }: ServerParts, { life }: Member): Promise<void> {

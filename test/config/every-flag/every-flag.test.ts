@@ -92,6 +92,7 @@ const SHOWN_IN: Readonly<Record<string, string>> = {
   'platform/tls/secure-server': 'certificate-recheck-interval',
   'platform/tls/tls': 'client-cert-file client-key-file',
   'server/maintenance/nospace-disarmer': 'auto-disarm-nospace',
+  'interop/cluster/pressure-compaction': 'pressure-compaction-retention',
   'server/recovery/self-repair': 'auto-repair',
   'member/raft/durable-log': 'max-snapshots max-wals',
   'store/wal/wal': 'unsafe-no-fsync',

@@ -1,0 +1,50 @@
+// Goal: with --pressure-compaction-retention, history never makes a member in a small container
+// reject a write. Method: in a cgroup, create and delete long keys, whose history takes the most
+// memory. Without the flag, the member rejects writes after about 110,000 of them.
+// HISTORY_KEYS=1200000 writes ten times that, and HISTORY_MEMBERS=3 runs a cluster.
+import { expect, onTestFinished, test } from 'vitest'
+import { connect } from '../../src/client/simple-client.js'
+import { Cluster } from '../interop/support/cluster.js'
+import type { MemberKind, MemberOptions } from '../interop/support/member-process.js'
+import { describeWith } from '../interop/support/requirements.js'
+import { MemoryGroup, whyNoMemoryGroup } from './support/memory-group.js'
+import { update } from './support/update-load.js'
+
+const LIMIT_BYTES = 128 * 1024 ** 2
+const KEYS = Number(process.env.HISTORY_KEYS ?? 200_000)
+const MEMBERS = Number(process.env.HISTORY_MEMBERS ?? 1)
+/** As the command `etcd` sets it. */
+const environment = { MALLOC_MMAP_THRESHOLD_: '131072' }
+
+describeWith(['daemon'], 'history in little memory', () => {
+  test.skipIf(whyNoMemoryGroup() !== undefined)('no write is rejected', async () => {
+    const groups: MemoryGroup[] = []
+    const adapt = async (plan: MemberOptions): Promise<MemberOptions> => {
+      const group = new MemoryGroup(`history-${plan.name}`, LIMIT_BYTES)
+      groups.push(group)
+      return { ...plan, environment, within: group.within }
+    }
+    const flags = ['--pressure-compaction-retention=1s']
+    const cluster = new Cluster({ name: 'history-memory', flags, adapt })
+    onTestFinished(async () => {
+      await cluster.destroy()
+      for (const group of groups) group.remove()
+    })
+    await cluster.startAll(Array<MemberKind>(MEMBERS).fill('ours'))
+    await cluster.healthy()
+    const client = connect({ endpoints: cluster.endpoints, timeoutMs: 60_000 })
+    onTestFinished(() => client.close())
+    await update(client, {
+      putCount: KEYS,
+      putsPerTxn: 64,
+      putsPerSecond: 15_000,
+      valueBytes: 10,
+      keyAt: (at) => String(at).padStart(200, '0'),
+      deletes: true,
+    })
+    const logs = cluster.logs(10_000_000)
+    expect(logs).toMatch(/compacted the oldest history.*"cause":"memory"/)
+    expect(logs).not.toContain('rejecting writes')
+    expect(groups.map(({ killedCount }) => killedCount)).toEqual(groups.map(() => 0))
+  })
+})
