@@ -1,6 +1,6 @@
 // Goal: with --pressure-compaction-retention, history never makes a member in a small container
 // reject a write. Method: in a cgroup, create and delete long keys, whose history takes the most
-// memory. Without the flag, the member rejects writes after about 110,000 of them.
+// memory. Without the flag, the member rejects writes after about 120,000 of them.
 // HISTORY_KEYS=1200000 writes ten times that, and HISTORY_MEMBERS=3 runs a cluster.
 import { expect, onTestFinished, test } from 'vitest'
 import { connect } from '../../src/client/simple-client.js'
@@ -24,7 +24,7 @@ describeWith(['daemon'], 'history in little memory', () => {
       groups.push(group)
       return { ...plan, environment, within: group.within }
     }
-    const flags = ['--pressure-compaction-retention=1s']
+    const flags = ['--pressure-compaction-retention=1s', '--max-txn-ops=512', '--unsafe-no-fsync']
     const cluster = new Cluster({ name: 'history-memory', flags, adapt })
     onTestFinished(async () => {
       await cluster.destroy()
@@ -36,7 +36,7 @@ describeWith(['daemon'], 'history in little memory', () => {
     onTestFinished(() => client.close())
     await update(client, {
       putCount: KEYS,
-      putsPerTxn: 64,
+      putsPerTxn: 256,
       putsPerSecond: 15_000,
       valueBytes: 10,
       keyAt: (at) => String(at).padStart(200, '0'),
