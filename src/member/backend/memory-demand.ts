@@ -1,6 +1,8 @@
 /** History is compacted above this fraction of the memory use at which writes are rejected. */
 const START_SHARE = 0.85
-/** Each further rise by this fraction calls for another compaction. */
+/** Garbage alone takes the use this far above that, so only a higher use shrinks the history. */
+const SHRINK_SHARE = 0.95
+/** Each further rise by this fraction shrinks it again. */
 const RISE_SHARE = 0.03
 /** While writes are rejected, a compaction gets this long to lower the memory use, ms. */
 const SETTLE_MS = 2000
@@ -19,13 +21,13 @@ export interface MemoryUsage {
  * Decides when the memory use calls for a compaction. A high use alone does not: the key index
  * reuses what a compaction frees, so the process hardly shrinks, and the member would go on to
  * discard all history. Instead, the index is held at the size that it had when memory became short,
- * and below that only if the use keeps rising.
+ * and below that only if the use comes close to the rejection of writes.
  */
 export class MemoryDemand {
   /** The number of revisions for which the index is known to have memory. */
   #revisionCountMax: number
-  /** The highest use that a compaction has responded to. */
-  #handledShare = START_SHARE
+  /** The use from which the index must become smaller than that. */
+  #shrinkShare = SHRINK_SHARE
   #compactedMs = Number.NEGATIVE_INFINITY
 
   constructor(revisionCount: number) {
@@ -36,11 +38,10 @@ export class MemoryDemand {
   check(memory: MemoryUsage, revisionCount: number, nowMs: number): boolean {
     if (memory.isUnderPressure) return nowMs - this.#compactedMs >= SETTLE_MS
     const hasGrown = revisionCount >= this.#revisionCountMax
-    if (memory.usedShare > START_SHARE)
-      return hasGrown || memory.usedShare >= this.#handledShare + RISE_SHARE
+    if (memory.usedShare > START_SHARE) return hasGrown || memory.usedShare >= this.#shrinkShare
     if (hasGrown) {
       this.#revisionCountMax = revisionCount
-      this.#handledShare = START_SHARE
+      this.#shrinkShare = SHRINK_SHARE
     }
     return false
   }
@@ -48,7 +49,7 @@ export class MemoryDemand {
   /** A compaction for lack of memory was proposed in this state. */
   onCompaction(memory: MemoryUsage, revisionCount: number, nowMs: number): void {
     this.#revisionCountMax = Math.min(this.#revisionCountMax, revisionCount)
-    this.#handledShare = Math.max(this.#handledShare, memory.usedShare)
+    this.#shrinkShare = Math.max(this.#shrinkShare, memory.usedShare + RISE_SHARE)
     this.#compactedMs = nowMs
   }
 }

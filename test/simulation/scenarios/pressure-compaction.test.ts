@@ -110,7 +110,7 @@ class Run {
   /** Puts until a write fails, and returns the number of those that succeeded. */
   async put(
     count: number,
-    { key = (_at: number) => 'k', bytes = VALUE_BYTES, pauseUs = PAUSE_US } = {},
+    { key = (_at: number): string => 'k', bytes = VALUE_BYTES, pauseUs = PAUSE_US } = {},
   ): Promise<number> {
     for (let at = 0; at < count; at++) {
       const request = { key: bytesFromLatin1(key(at)), value: new Uint8Array(bytes) }
@@ -305,6 +305,18 @@ describe('memory', () => {
     }
     expect(run.parts.compactor.counts).toEqual({ quota: 0, memory: 1 })
     expect(run.historyCount).toBeGreaterThan(140)
+  })
+
+  test('memory that keeps rising costs further steps only close to the limit', async () => {
+    const run = await Run.start('memory')
+    await run.put(200, { bytes: 1 })
+    const steps: number[] = []
+    for (const share of [0.86, 0.9, 0.94, 0.96, 0.97, 0.995]) {
+      run.parts.memory.otherShare = share - 200 / REVISIONS_MAX
+      await run.wait(SECOND_US)
+      steps.push(run.parts.compactor.counts.memory)
+    }
+    expect(steps).toEqual([1, 1, 1, 2, 2, 3])
   })
 
   test.each([
