@@ -37,9 +37,9 @@ const PRESSURE_RETENTION_MS_MIN = 1000
 
 const pressureCompaction: Check = (settings) => {
   const retentionMs = settings.get('pressure-compaction-retention')
-  return retentionMs === 0 || retentionMs >= PRESSURE_RETENTION_MS_MIN
-    ? undefined
-    : `--pressure-compaction-retention must be 0s, or at least ${goDuration(PRESSURE_RETENTION_MS_MIN)}`
+  if (retentionMs === 0 || retentionMs >= PRESSURE_RETENTION_MS_MIN) return undefined
+  const shortest = goDuration(PRESSURE_RETENTION_MS_MIN)
+  return `--pressure-compaction-retention must be 0s, or at least ${shortest}`
 }
 
 /** The effective log outputs. */

@@ -24,7 +24,7 @@ describeWith(['daemon'], 'history in little memory', () => {
       groups.push(group)
       return { ...plan, environment, within: group.within }
     }
-    const flags = ['--pressure-compaction-retention=1s', '--max-txn-ops=512', '--unsafe-no-fsync']
+    const flags = ['--pressure-compaction-retention=1s', '--unsafe-no-fsync']
     const cluster = new Cluster({ name: 'history-memory', flags, adapt })
     onTestFinished(async () => {
       await cluster.destroy()
@@ -36,7 +36,7 @@ describeWith(['daemon'], 'history in little memory', () => {
     onTestFinished(() => client.close())
     await update(client, {
       putCount: KEYS,
-      putsPerTxn: 256,
+      putsPerTxn: 64,
       putsPerSecond: 15_000,
       valueBytes: 10,
       keyAt: (at) => String(at).padStart(200, '0'),
