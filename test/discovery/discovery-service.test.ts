@@ -272,6 +272,7 @@ describe('keys', () => {
 })
 
 linuxTest('waiting connections are accepted in batches', async () => {
+  await serve([keysUrl()])
   const counter = new IterationCounter()
   server.on('connection', () => counter.add())
   const clients = connectAll({ host: '127.0.0.1', port: Number(new URL(url).port) }, 100)
