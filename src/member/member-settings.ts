@@ -38,6 +38,8 @@ export interface MemberSettings {
   readonly backendBatchIntervalMs: number
   /** Rows examined per compaction batch (`--compaction-batch-limit`). */
   readonly compactionBatchLimit: number
+  /** Whether batches grow with the rate of writes (`--pressure-compaction-retention`). */
+  readonly compactionKeepsUp?: boolean
   /** Pause between compaction batches, ms (`--experimental-compaction-sleep-interval`). */
   readonly compactionSleepMs: number
   /**

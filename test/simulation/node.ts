@@ -560,6 +560,7 @@ export class SimulatedNode implements Host {
       strictReconfigCheck: true,
       backendBatchIntervalMs: drawn.backendBatchIntervalMs,
       compactionBatchLimit: drawn.compactionBatchLimit,
+      compactionKeepsUp: options.pressureCompaction !== undefined,
       compactionSleepMs: drawn.compactionSleepMs,
       warningApplyMs: 100,
       leaseCheckpoints: drawn.leaseCheckpoints,

@@ -10,6 +10,10 @@ import type { SnapshotExchange } from '../snapshot/snapshot-exchange.js'
 const IDLE_READER_MS = 1000
 /** A compaction waits at most this long for clients that read slowly, ms. */
 const SLOW_READER_MS = 30_000
+/** To keep up with writes, a batch grows by this many rows for each row written since the last. */
+const ROWS_PER_WRITTEN_ROW = 4
+/** Such a batch has at most this multiple of `compactionBatchLimit`. */
+const BATCH_GROWTH_MAX = 16
 
 interface Waiter {
   readonly revision: number
@@ -23,6 +27,8 @@ export interface CompactorOptions
   readonly exchange: Pick<SnapshotExchange, 'isReplacing'>
 }
 
+const writtenRowCount = (store: MvccStore): number => store.revisionCount + store.freedRowCount
+
 /** Runs MVCC compactions in batches between other work, and reports their completion. */
 export class Compactor {
   readonly #options: CompactorOptions
@@ -31,6 +37,8 @@ export class Compactor {
   #startedMs: number | undefined
   /** While the compaction waits: since when, and when the readers were last checked. */
   #blocked: { readonly sinceMs: number; checkedMs: number } | undefined
+  /** The rows written since startup, when the next batch was scheduled. */
+  #writtenRowCount = 0
   #isScheduled = false
   #isStopped = false
 
@@ -47,6 +55,7 @@ export class Compactor {
     const { state } = this.#options.current
     if (this.#isScheduled || this.#isStopped || !state.store.isCompacting) return
     this.#isScheduled = true
+    this.#writtenRowCount = writtenRowCount(state.store)
     scheduler.later(settings.compactionSleepMs, () => {
       this.#isScheduled = false
       this.#runBatch()
@@ -67,9 +76,9 @@ export class Compactor {
 
   #runBatch(): void {
     if (this.#isStopped) return
-    const { exchange, settings } = this.#options
+    const { exchange } = this.#options
     const { state } = this.#options.current
-    const rowsMax = buggify('member/compact-one-row') ? 1 : settings.compactionBatchLimit
+    const rowsMax = buggify('member/compact-one-row') ? 1 : this.#batchRows(state.store)
     // Skip the batch if a received snapshot is about to replace the MVCC store.
     if (state.store.isCompacting && !exchange.isReplacing) this.#compactSome(state.store, rowsMax)
     const finished = state.store.finishedCompactRevision
@@ -77,6 +86,14 @@ export class Compactor {
     this.#waiters = this.#waiters.filter((waiter) => waiter.revision > finished)
     for (const waiter of ready) waiter.done()
     this.poke()
+  }
+
+  #batchRows(store: MvccStore): number {
+    const { compactionBatchLimit: limit, compactionKeepsUp } = this.#options.settings
+    if (!compactionKeepsUp) return limit
+    // The count starts again in a store that a snapshot has replaced.
+    const writtenRows = Math.max(0, writtenRowCount(store) - this.#writtenRowCount)
+    return Math.min(limit + writtenRows * ROWS_PER_WRITTEN_ROW, limit * BATCH_GROWTH_MAX)
   }
 
   #compactSome(store: MvccStore, rowsMax: number): void {

@@ -29,6 +29,7 @@ export function memberSettingsOf(
     strictReconfigCheck: config.strictReconfigCheck,
     backendBatchIntervalMs: config.backendBatchIntervalMs,
     compactionBatchLimit: config.compactionBatchRevisionsMax,
+    compactionKeepsUp: config.pressureCompactionRetentionMs > 0,
     compactionSleepMs: config.compactionSleepIntervalMs,
     warningApplyMs: config.warningApplyDurationMs,
     downgradeCheckMs: config.downgradeCheckMs,

@@ -146,6 +146,12 @@ describe('the quota', () => {
     expect(small?.compactor.counts.quota).toBeGreaterThan(0)
   })
 
+  test('compactions keep up with writes that are faster than their batches', async () => {
+    const run = await Run.start('quota')
+    Object.assign(run.parts.member.settings, { compactionBatchLimit: 1, compactionSleepMs: 300 })
+    expect(await run.put(400)).toBe(400)
+  })
+
   test('live keys that fill the backend keep their little history', async () => {
     const run = await Run.start('quota')
     // Nearly all rows are history, but they take under 2% of the quota.
