@@ -2,6 +2,7 @@
  * Interface between the services and the gRPC server: the method table and the calls that handlers
  * receive. Handlers know nothing of HTTP/2, and the server knows nothing of etcd. Types only.
  */
+import type { Part } from '../base/bytes/buffer-pool.js'
 import type { Codec } from '../wire/codec.js'
 
 /** gRPC status codes by number (grpc.io/docs/guides/status-codes). */
@@ -69,9 +70,10 @@ export interface StreamCall<Response> extends CallContext {
   send(response: Response): boolean
   /**
    * Like `send`, for a response that is already encoded. The parts together form one message, so
-   * that bytes shared by many calls are encoded once. The parts must not change afterwards.
+   * that bytes shared by many calls are encoded once. The parts must not change afterwards, and
+   * the call becomes the owner of the pooled ones.
    */
-  sendEncoded(parts: readonly Uint8Array[]): boolean
+  sendEncoded(parts: readonly Part[]): boolean
   /** Whether `sendEncoded` queues large parts without copying them. */
   readonly isZeroCopy?: boolean
   /** Bytes queued and not yet given to the socket. */
@@ -100,8 +102,9 @@ export interface ChunkedResponse {
   /**
    * Produces the next parts of the encoding; an empty array marks the end. They end between two
    * fields, possibly of a nested message. `done` is never called synchronously. One call at a time.
+   * The caller becomes the owner of the pooled parts.
    */
-  next(done: (parts: readonly Uint8Array[] | RpcFailure) => void): void
+  next(done: (parts: readonly Part[] | RpcFailure) => void): void
   /** Stops producing the response. Safe to call more than once. */
   close(): void
 }
@@ -116,7 +119,7 @@ export interface UnaryMethod<Request, Response> {
    * Encodes a large response in parts, which are sent without copying and must not change. Returns
    * undefined for a small response.
    */
-  readonly inParts?: ((response: Response) => readonly Uint8Array[] | undefined) | undefined
+  readonly inParts?: ((response: Response) => readonly Part[] | undefined) | undefined
   /** Returns the response as a ChunkedResponse, if it is one. The caller must close it. */
   readonly inChunks?: ((response: Response) => ChunkedResponse | undefined) | undefined
   /**

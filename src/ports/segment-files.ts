@@ -35,6 +35,11 @@ export interface SegmentFiles {
   truncate(id: number, bytes: number): void
   /** Reads on the calling thread. Throws if it cannot. */
   readSync(span: FileSpan): Uint8Array
+  /**
+   * Reads a span to `into[at]` on the calling thread. Returns false if that fails or falls short,
+   * or if this event-loop iteration has already waited for the disk.
+   */
+  tryRead(span: FileSpan, into: Uint8Array, at: number): boolean
   /** Whether reads have blocked this event-loop iteration for too long. Absent = never. */
   readonly isReadBudgetSpent?: boolean
   /** Reads off the main thread; into `buffer`, if there is one and it is large enough. */

@@ -53,6 +53,17 @@ export function segmentFilesContract(name: string, create: () => SegmentFilesUnd
       expect(text(await promised((done) => files.readMany(spans, done)))).toBe('xybcz')
     })
 
+    test('a read into a buffer changes only its own bytes, and reports failure', async () => {
+      const { files } = await filled()
+      const into = Buffer.from('......')
+      const span = { id: 1, offset: 1, length: 3 }
+      // It may also decline if the read has been slow.
+      await vi.waitUntil(() => files.tryRead(span, into, 2), 30_000)
+      expect(text(into)).toBe('..bcd.')
+      expect(files.tryRead({ ...span, offset: 4 }, into, 0)).toBe(false)
+      expect(files.tryRead({ ...span, id: 9 }, into, 0)).toBe(false)
+    })
+
     test('no callback is synchronous, and a missing file is an error', async () => {
       const { files } = await filled()
       for (const id of [1, 9]) {

@@ -1,4 +1,5 @@
 /** Streams large gateway responses in chunks, with backpressure. */
+import { bytesOf, releaseParts } from '../../base/bytes/buffer-pool.js'
 import { ChunkSender } from '../../net/grpc/chunk-sender.js'
 import type { Reply } from '../../net/http1/response/reply.js'
 import type { HeaderList } from '../../net/http1/response/send.js'
@@ -26,7 +27,9 @@ export function sendChunkedJson(
   })
   const sender = new ChunkSender(chunks, {
     write: (parts) => {
-      out.write(text.add(Buffer.concat(parts)))
+      const bytes = Buffer.concat(parts.map(bytesOf))
+      releaseParts(parts)
+      out.write(text.add(bytes))
       return !out.needsDrain
     },
     end: () => out.end(text.end()),

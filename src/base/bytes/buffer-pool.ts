@@ -2,54 +2,129 @@
  * A pool of buffers for the parts of large responses. Without reuse, V8 lets tens of megabytes of
  * them accumulate as garbage, and glibc does not return that peak to the system.
  */
+import { threshold } from '../fault-injection/buggify.js'
+import { invariant } from '../invariant.js'
 
 /** Smaller parts are allocated separately, so that at most about half of a buffer is wasted. */
 export const POOLED_BYTES_MIN = 32 * 1024
-/** Size of each pooled buffer. Larger parts are also allocated separately. */
-const BUFFER_BYTES = 69 * 1024
-/** Maximum number of free buffers. Further ones are left to the garbage collector. */
-const FREE_MAX = 128
+/** Holds 256 KiB of a response with their framing. Larger parts are also allocated separately. */
+export const POOLED_BYTES_MAX = 276 * 1024
+/** glibc returns an allocation of this size to the system when it is freed (bin/etcd). */
+const RETURNED_BYTES_MIN = 128 * 1024
+/** What a released buffer is filled with; see `overwriteReleasedBuffers`. */
+const RELEASED_BYTE = 0xdb
 
-/** Free buffers. Only the start of each view matters, not its length. */
-const free: Uint8Array[] = []
-const acquired = new WeakSet<Uint8Array>()
-/** Buffers allocated since the pool was last cleared. */
-let allocatedCount = 0
+/** The buffers of one size. */
+interface SizeClass {
+  readonly bytes: number
+  /** Maximum number of free buffers. Further ones are left to the garbage collector. */
+  readonly freeMax: number
+  /** Only the start of each view matters, not its length. */
+  readonly free: Uint8Array[]
+  /** Buffers allocated in pairs since the pool was last cleared. */
+  pairedCount: number
+}
+
+/** By ascending size. */
+const sizeClasses: readonly SizeClass[] = [
+  { bytes: POOLED_BYTES_MAX / 4, freeMax: 64, free: [], pairedCount: 0 },
+  { bytes: POOLED_BYTES_MAX / 2, freeMax: 16, free: [], pairedCount: 0 },
+  { bytes: POOLED_BYTES_MAX, freeMax: 32, free: [], pairedCount: 0 },
+]
+let overwritesReleased = false
 
 /**
- * Buffers that will stay in the pool are allocated in pairs, a size that glibc returns to the
- * system when freed (bin/etcd). Further buffers are short-lived, and not worth the cost of memory
- * from the system.
+ * A buffer of the pool, with one owner at a time: whoever passes it on must not use it again. It is
+ * not a Uint8Array, so it cannot reach code that would keep its bytes. If its last owner does not
+ * release it, it is garbage collected.
  */
-function makeBuffer(): Uint8Array {
-  if (allocatedCount >= FREE_MAX) return new Uint8Array(BUFFER_BYTES)
-  allocatedCount += 2
-  const pair = new Uint8Array(2 * BUFFER_BYTES)
-  free.push(pair.subarray(BUFFER_BYTES))
+export class PooledBuffer {
+  readonly length: number
+  readonly #sizeClass: SizeClass
+  #bytes: Uint8Array | undefined
+
+  /** `length` is at most POOLED_BYTES_MAX. The bytes may be those of an earlier response. */
+  constructor(length: number) {
+    const sizeClass = sizeClasses.find(({ bytes }) => length <= bytes)
+    invariant(sizeClass !== undefined, 'a pooled buffer has one of the sizes of the pool')
+    const { buffer, byteOffset } = sizeClass.free.pop() ?? allocate(sizeClass)
+    this.length = length
+    this.#sizeClass = sizeClass
+    this.#bytes = new Uint8Array(buffer, byteOffset, length)
+  }
+
+  /** The contents. No view of them may be used after `release`. */
+  get bytes(): Uint8Array {
+    invariant(this.#bytes !== undefined, 'a released buffer is not used')
+    return this.#bytes
+  }
+
+  /** Returns the memory to the pool. Idempotent. */
+  release(): void {
+    const bytes = this.#bytes
+    if (bytes === undefined) return
+    this.#bytes = undefined
+    if (overwritesReleased) bytes.fill(RELEASED_BYTE)
+    const { free, freeMax } = this.#sizeClass
+    if (free.length < freeMax) free.push(bytes)
+  }
+}
+
+/** Consecutive bytes of a response. A Uint8Array never changes, so it can be shared and kept. */
+export type Part = Uint8Array | PooledBuffer
+
+/**
+ * Small buffers that will stay in the pool are allocated in pairs, a size that glibc returns to the
+ * system. Further ones are short-lived, and not worth the cost of memory from the system.
+ */
+function allocate(sizeClass: SizeClass): Uint8Array {
+  const { bytes, free, freeMax, pairedCount } = sizeClass
+  if (bytes >= RETURNED_BYTES_MIN || pairedCount >= freeMax) return new Uint8Array(bytes)
+  sizeClass.pairedCount += 2
+  const pair = new Uint8Array(2 * bytes)
+  free.push(pair.subarray(bytes))
   return pair
 }
 
 /**
- * Returns a buffer for a part that is sent once, to one receiver. It may hold bytes of an earlier
- * response, so the caller must overwrite all of it. If never released, it is garbage collected.
+ * Returns a part that is sent once, to one receiver. It is pooled if its size allows, and may then
+ * hold bytes of an earlier response, so the caller must overwrite all of it.
  */
-export function acquireBuffer(length: number): Uint8Array {
-  if (length < POOLED_BYTES_MIN || length > BUFFER_BYTES) return new Uint8Array(length)
-  const { buffer, byteOffset } = free.pop() ?? makeBuffer()
-  const part = new Uint8Array(buffer, byteOffset, length)
-  acquired.add(part)
-  return part
+export function acquirePart(length: number): Part {
+  const isPooled =
+    length >= threshold('range/pooled-bytes', POOLED_BYTES_MIN) && length <= POOLED_BYTES_MAX
+  return isPooled ? new PooledBuffer(length) : new Uint8Array(length)
 }
 
-/** Returns buffers that are no longer read to the pool. Ignores those not from `acquireBuffer`. */
-export function releaseBuffers(parts: readonly Uint8Array[]): void {
-  for (const part of parts) {
-    if (acquired.delete(part) && free.length < FREE_MAX) free.push(part)
-  }
+/** The contents of a part, for its owner to fill or copy. */
+export const bytesOf = (part: Part): Uint8Array =>
+  part instanceof PooledBuffer ? part.bytes : part
+
+/** Releases the pooled buffers among parts that have been copied, or will not be sent. */
+export function releaseParts(parts: readonly Part[]): void {
+  for (const part of parts) if (part instanceof PooledBuffer) part.release()
+}
+
+/** Exchanges a part for bytes that can be kept. A pooled buffer is copied and released. */
+export function unpooled(part: Part): Uint8Array {
+  if (!(part instanceof PooledBuffer)) return part
+  const copy = part.bytes.slice()
+  part.release()
+  return copy
 }
 
 /** Frees the pooled buffers. */
 export function clearBufferPool(): void {
-  free.length = 0
-  allocatedCount = 0
+  for (const sizeClass of sizeClasses) {
+    sizeClass.free.length = 0
+    sizeClass.pairedCount = 0
+  }
+}
+
+/**
+ * For tests and the simulator: from now on, a buffer is overwritten when it is released, so that a
+ * view that outlives it shows at once.
+ */
+export function overwriteReleasedBuffers(): void {
+  overwritesReleased = true
 }

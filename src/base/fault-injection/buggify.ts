@@ -105,6 +105,7 @@ export type ThresholdName =
   | 'range/large-bytes'
   | 'range/liveness-changes'
   | 'range/part-bytes'
+  | 'range/pooled-bytes'
   | 'range/referenced-bytes'
   | 'range/send-slots'
   | 'range/small-response-bytes'

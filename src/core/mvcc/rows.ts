@@ -56,6 +56,14 @@ export interface RowHasher {
   ): void
 }
 
+/** Lets one reader continue while the backend closes; see `RowStore.holdOpen`. */
+export interface OpenHold {
+  /** False once it is released, by its reader or by the backend. */
+  isHeld(): boolean
+  /** Idempotent. */
+  release(): void
+}
+
 /** Builds the key index at startup. */
 export interface RestoreTarget {
   /**
@@ -93,6 +101,16 @@ export interface RowStore {
     done: (values: readonly (Uint8Array | undefined)[]) => void,
     areReplaced?: boolean,
   ): void
+  /**
+   * Writes the verified value of a row, which has `length` bytes, to `into[at]` if that is cheap.
+   * If it returns false, the caller must overwrite those bytes with the result of `getRows`.
+   */
+  tryReadRow?(main: number, sub: number, into: Uint8Array, at: number, length: number): boolean
+  /**
+   * Calls `tryFinish` when the backend begins to close, which it must not have yet. On true, the
+   * reader may continue, and closing waits for the hold. On false, the hold is released.
+   */
+  holdOpen?(tryFinish: () => boolean): OpenHold
   /** Adds a row. Rows come in revision order. */
   appendRow(main: number, sub: number, isTombstone: boolean, value: NewValue): void
   /** An optional fast path for many tombstones. */

@@ -18,6 +18,8 @@ export interface Pin {
    * since the last `revokePins`, or is waiting for the member.
    */
   client: 'active' | 'idle' | 'waiting' | undefined
+  /** Called while a compaction waits. True if the reader finishes without waiting for its client. */
+  tryFinish?: () => boolean
 }
 
 /** State shared by the parts of the MVCC store. Internal to src/core/mvcc. */
@@ -90,7 +92,7 @@ export class StoreState {
   revokePins(main: number, which: 'idle' | 'all'): number {
     const before = this.#pins.size
     for (const pin of this.#pins) {
-      if (pin.client === undefined || pin.above >= main) continue
+      if (pin.client === undefined || pin.above >= main || pin.tryFinish?.() === true) continue
       if (which === 'all' || pin.client === 'idle') this.#pins.delete(pin)
       else if (pin.client === 'active') pin.client = 'idle'
     }

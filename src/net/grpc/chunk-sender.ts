@@ -1,9 +1,13 @@
+import { type Part, releaseParts } from '../../base/bytes/buffer-pool.js'
 import type { ChunkedResponse, RpcFailure } from '../../ports/rpc.js'
 
 /** Receives the chunks of a response. */
 interface ChunkSink {
-  /** Returns false for backpressure. The sink must then call `resume` once it has drained. */
-  write(parts: readonly Uint8Array[]): boolean
+  /**
+   * Takes over the parts. Returns false for backpressure; the sink must then call `resume` once it
+   * has drained.
+   */
+  write(parts: readonly Part[]): boolean
   end(): void
   /** Reading the next chunk failed. */
   fail(failure: RpcFailure): void
@@ -27,8 +31,9 @@ export class ChunkSender {
     this.#isReading = true
     this.#chunks.next((chunk) => {
       this.#isReading = false
-      if (this.#isClosed) return
-      if ('status' in chunk) {
+      if (this.#isClosed) {
+        if (!('status' in chunk)) releaseParts(chunk)
+      } else if ('status' in chunk) {
         this.close()
         this.#sink.fail(chunk)
       } else if (chunk.length === 0) {

@@ -1,4 +1,5 @@
 import { isBytes } from '../../base/any-realm.js'
+import type { Part } from '../../base/bytes/buffer-pool.js'
 import type { ChunkedResponse, PeerCertificate, RpcFailure, RpcMethod } from '../../ports/rpc.js'
 import { ERROR, FRAME_BYTES_MAX } from '../http2/protocol.js'
 import type { Http2Stream, StreamConsumer } from '../http2/stream.js'
@@ -152,7 +153,7 @@ export class Http2Call extends ServerCall implements StreamConsumer {
     return this.headers.encoding !== 'gzip'
   }
 
-  protected writeEncoded(parts: readonly Uint8Array[]): void {
+  protected writeEncoded(parts: readonly Part[]): void {
     let length = 0
     for (const part of parts) length += part.length
     if (!this.#checkSendLimit(length, this.#sendBytesMax)) return

@@ -1,5 +1,7 @@
 /** gRPC message framing in DATA frames: a compression flag and a length precede each message. */
+
 import { gzipSync } from 'node:zlib'
+import { bytesOf, type Part, releaseParts, unpooled } from '../../base/bytes/buffer-pool.js'
 import { joinBytes } from '../../base/bytes/join-bytes.js'
 import type { Codec } from '../../wire/codec.js'
 import type { Http2Stream } from '../http2/stream.js'
@@ -46,8 +48,8 @@ export function sendMessage(
   return length
 }
 
-/** Sends an encoded message of `length` bytes. The parts must not change any more. */
-export function sendParts(stream: Http2Stream, parts: readonly Uint8Array[], length: number): void {
+/** Sends an encoded message of `length` bytes. The stream takes over the parts. */
+export function sendParts(stream: Http2Stream, parts: readonly Part[], length: number): void {
   if (length > COPIED_BYTES_MAX) {
     stream.sendParts([prefix(0, length), ...parts])
     return
@@ -56,7 +58,8 @@ export function sendParts(stream: Http2Stream, parts: readonly Uint8Array[], len
   writer.reserve(PREFIX_BYTES + length)
   writePrefix(writer.buffer, writer.position, 0, length)
   writer.position += PREFIX_BYTES
-  for (const part of parts) writer.raw(part)
+  for (const part of parts) writer.raw(bytesOf(part))
+  releaseParts(parts)
   stream.closeData()
 }
 
@@ -86,8 +89,11 @@ function writePrefix(buffer: Uint8Array, at: number, flag: number, length: numbe
   buffer[at + 4] = length
 }
 
-/** Joins the parts of a message. A single part is returned without being copied. */
-export function concatenate(parts: readonly Uint8Array[]): Uint8Array {
+/** Joins the parts of a message, and releases them. A single Uint8Array is not copied. */
+export function concatenate(parts: readonly Part[]): Uint8Array {
   const [first] = parts
-  return parts.length === 1 && first !== undefined ? first : joinBytes(parts)
+  if (parts.length === 1 && first !== undefined) return unpooled(first)
+  const joined = joinBytes(parts.map(bytesOf))
+  releaseParts(parts)
+  return joined
 }

@@ -1,3 +1,4 @@
+import { type Part, unpooled } from '../../base/bytes/buffer-pool.js'
 import { ownedBytes } from '../../base/bytes/owned-bytes.js'
 import { isCallerGone, type WaitingCaller } from '../../base/caller-gone.js'
 import { invariant } from '../../base/invariant.js'
@@ -135,7 +136,7 @@ export class MemoryCall extends ServerCall {
     this.cancel(DEADLINE_EXCEEDED)
   }
 
-  protected writeEncoded(parts: readonly Uint8Array[]): void {
+  protected writeEncoded(parts: readonly Part[]): void {
     if (this.#options.countsOutput === true && this.#maybeDrop(parts)) return
     const response = concatenate(parts)
     this.host.observer?.sent(this.method, response.length)
@@ -161,8 +162,8 @@ export class MemoryCall extends ServerCall {
       return
     }
     const all: Uint8Array[] = []
-    const collect = (parts: readonly Uint8Array[]): void => {
-      for (const part of parts) all.push(part)
+    const collect = (parts: readonly Part[]): void => {
+      for (const part of parts) all.push(unpooled(part))
     }
     this.streamChunks(chunks, collect, () => this.writeEncoded(all))
   }
@@ -187,7 +188,7 @@ export class MemoryCall extends ServerCall {
   }
 
   /** Each call gets its own copy of a watch event, so a large one may not fit for all of them. */
-  #maybeDrop(parts: readonly Uint8Array[]): boolean {
+  #maybeDrop(parts: readonly Part[]): boolean {
     if (this.#isDropping) return true
     if (!this.isOutputExhausted) return false
     // The fragments of a response arrive together, and are about as large as the first one.

@@ -1,3 +1,4 @@
+import type { Part } from '../../base/bytes/buffer-pool.js'
 import { InvariantViolation } from '../../base/invariant.js'
 import type {
   ChunkedResponse,
@@ -115,7 +116,7 @@ export abstract class ServerCall implements DeadlineEntry, UnaryCall<unknown>, S
     return this.canSendMore()
   }
 
-  sendEncoded(parts: readonly Uint8Array[]): boolean {
+  sendEncoded(parts: readonly Part[]): boolean {
     if (!this.#isFinished) this.writeEncoded(parts)
     return this.canSendMore()
   }
@@ -228,8 +229,8 @@ export abstract class ServerCall implements DeadlineEntry, UnaryCall<unknown>, S
   // Implemented by the transport. These methods may fail the call. Except for `writeStatus`, they
   // are called only while it is open.
 
-  /** Writes one encoded response message. */
-  protected abstract writeEncoded(parts: readonly Uint8Array[]): void
+  /** Writes one encoded response message, and takes over its parts. */
+  protected abstract writeEncoded(parts: readonly Part[]): void
 
   /** Writes the response of a unary call, usually with `streamChunks`, and then ends the call. */
   protected abstract writeChunkedReply(chunks: ChunkedResponse): void
@@ -271,7 +272,7 @@ export abstract class ServerCall implements DeadlineEntry, UnaryCall<unknown>, S
   }
 
   /** The encoding of a large unary response in parts; undefined if the response is small. */
-  protected partsOf(response: unknown): readonly Uint8Array[] | undefined {
+  protected partsOf(response: unknown): readonly Part[] | undefined {
     return this.method.kind === 'unary' ? this.method.inParts?.(response) : undefined
   }
 
@@ -281,7 +282,7 @@ export abstract class ServerCall implements DeadlineEntry, UnaryCall<unknown>, S
    */
   protected streamChunks(
     chunks: ChunkedResponse,
-    write: (parts: readonly Uint8Array[]) => void,
+    write: (parts: readonly Part[]) => void,
     onComplete?: () => void,
   ): void {
     const sender = new ChunkSender(chunks, {

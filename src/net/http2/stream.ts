@@ -1,4 +1,9 @@
-import { POOLED_BYTES_MIN } from '../../base/bytes/buffer-pool.js'
+import {
+  type Part,
+  POOLED_BYTES_MIN,
+  PooledBuffer,
+  releaseParts,
+} from '../../base/bytes/buffer-pool.js'
 import { invariant } from '../../base/invariant.js'
 import type { MemoryAccount } from '../../base/scheduling/memory-account.js'
 import type { Writer } from '../../wire/writer.js'
@@ -38,7 +43,7 @@ export interface StreamHost {
   readonly remoteAddress: string
 }
 
-const NO_PARTS: Uint8Array[] = []
+const NO_PARTS: Part[] = []
 
 /**
  * One request and its response. The two flags give the state (RFC 9113 5.1): neither = open;
@@ -70,10 +75,12 @@ export class Http2Stream {
   progressMs = 0
   /** Backpressure: while true, the stream sends no WINDOW_UPDATE. */
   isReadingPaused = false
+  /** Whether the stream has queued a pooled part, which only large responses have. */
+  isBulk = false
 
   readonly #host: StreamHost
   readonly #sender: Sender
-  #parts: Uint8Array[] = NO_PARTS
+  #parts: Part[] = NO_PARTS
   #partAt = 0
   #partOffset = 0
   /** The trailers that follow the queue. With NO_TRAILERS, the last DATA frame ends the stream. */
@@ -178,10 +185,10 @@ export class Http2Stream {
   }
 
   /**
-   * Sends the parts in order. Large ones are not copied, and must not be modified afterwards.
+   * Sends the parts in order, and takes them over. Large ones must not be modified afterwards.
    * Queued views of larger buffers are copied, unless the caller bounds them: `keepsViews`.
    */
-  sendParts(parts: readonly Uint8Array[], keepsViews = false): void {
+  sendParts(parts: readonly Part[], keepsViews = false): void {
     if (this.isEnded) return
     for (const part of parts) this.#enqueue(part)
     this.#sendNow()
@@ -248,7 +255,9 @@ export class Http2Stream {
     this.isLocalClosed = true
     this.#sender.queuedBytes -= this.queuedBytes
     this.queuedBytes = 0
-    for (const part of this.#parts.slice(this.#partAt)) this.#sender.output?.release(part)
+    const unsent = this.#parts.slice(this.#partAt)
+    for (const part of unsent) this.#sender.output?.release(part)
+    releaseParts(unsent)
     this.#parts = NO_PARTS
     this.#partAt = 0
     this.#sender.unschedule(this)
@@ -274,14 +283,11 @@ export class Http2Stream {
       const part = this.#parts[this.#partAt]
       invariant(part !== undefined, 'the queued parts hold all queued bytes')
       const take = Math.min(left, part.length - this.#partOffset)
-      const isWhole = take === part.length
-      this.#sender.payload(
-        isWhole ? part : part.subarray(this.#partOffset, this.#partOffset + take),
-      )
+      this.#sender.payload(part, this.#partOffset, this.#partOffset + take)
       left -= take
       this.#partOffset += take
       if (this.#partOffset < part.length) continue
-      if (part.length >= POOLED_BYTES_MIN) this.#sender.returnWhenSent(part)
+      if (part instanceof PooledBuffer) part.release()
       this.#sender.output?.release(part)
       this.#nextPart()
     }
@@ -339,10 +345,11 @@ export class Http2Stream {
     this.#sender.traffic.dataFramesSent++
   }
 
-  #enqueue(part: Uint8Array): void {
+  #enqueue(part: Part): void {
     if (part.length === 0) return
     if (this.#parts === NO_PARTS) this.#parts = []
     this.#parts.push(part)
+    if (part instanceof PooledBuffer) this.isBulk = true
     this.#sender.output?.hold(part)
     this.queuedBytes += part.length
     this.#sender.queuedBytes += part.length
@@ -354,8 +361,9 @@ export class Http2Stream {
     if (output === undefined) return
     const parts = this.#parts
     for (let at = Math.max(this.#partAt, parts.length - count); at < parts.length; at++) {
-      const part = parts[at] as Uint8Array
-      if (part.length < POOLED_BYTES_MIN) parts[at] = output.own(part)
+      const part = parts[at] as Part
+      if (part instanceof PooledBuffer || part.length >= POOLED_BYTES_MIN) continue
+      parts[at] = output.own(part)
     }
   }
 

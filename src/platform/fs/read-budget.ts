@@ -15,6 +15,10 @@ export class ReadBudget {
     return this.#waitedMs >= WAIT_MS_MAX
   }
 
+  get waitedMs(): number {
+    return this.#waitedMs
+  }
+
   onRead(bytes: number, tookMs: number): void {
     const waitedMs = tookMs - CACHED_READ_MS - bytes / CACHED_BYTES_PER_MS
     if (waitedMs <= 0) return

@@ -136,6 +136,16 @@ export class SegmentDirectory implements SegmentFiles {
     return length === span.length ? bytes : bytes.subarray(0, length)
   }
 
+  tryRead(span: FileSpan, into: Uint8Array, at: number): boolean {
+    if (this.#readBudget.waitedMs >= READ_QUANTUM_MS) return false
+    try {
+      return this.#readInto(span, into, at) === span.length
+    } catch {
+      // The caller repeats the read with a method that reports the error.
+      return false
+    }
+  }
+
   #readInto({ id, offset, length }: FileSpan, target: Uint8Array, start: number): number {
     try {
       this.#assertOpen()

@@ -1,3 +1,4 @@
+import { bytesOf, type Part } from '../../base/bytes/buffer-pool.js'
 import { ownedBytes } from '../../base/bytes/owned-bytes.js'
 import { invariant } from '../../base/invariant.js'
 import type { MemoryBudget } from '../../base/scheduling/memory-budget.js'
@@ -69,7 +70,7 @@ export class FrameLink {
   /** Offset of the frame that is being written; -1 if there is none. */
   #start = -1
   /** The payload of `sendShared`, while its frame is open. */
-  #shared: readonly Uint8Array[] | undefined
+  #shared: readonly Part[] | undefined
   #sharedBytes = 0
   #sharedStart = 0
   #isScheduled = false
@@ -166,12 +167,12 @@ export class FrameLink {
    * id is appended to that frame. The frame has `number` bytes of payload, followed by the ids.
    * Returns the payload's length.
    */
-  sendShared(kind: number, id: number, parts: readonly Uint8Array[]): number {
+  sendShared(kind: number, id: number, parts: readonly Part[]): number {
     const writer = this.#writer
     if (parts !== this.#shared) {
       this.begin(kind, 0, 0)
       const from = writer.position
-      for (const part of parts) writer.raw(part)
+      for (const part of parts) writer.raw(bytesOf(part))
       writeUint32(writer.buffer, this.#start + 12, writer.position - from)
       this.#shared = parts
       this.#sharedBytes = writer.position - from

@@ -1,3 +1,4 @@
+import { bytesOf, type Part, releaseParts } from '../../base/bytes/buffer-pool.js'
 import { outOfMemory } from '../../net/grpc/call-failures.js'
 import type { CallHost } from '../../net/grpc/call-host.js'
 import { CONGESTED_REQUESTS_MAX, ServerCall } from '../../net/grpc/server-call.js'
@@ -87,8 +88,10 @@ export class WorkerCall extends ServerCall {
     const parts = this.partsOf(response)
     const { link } = this.host
     const writer = link.begin(TO_WORKER.REPLY, 0, this.#slot)
-    if (parts !== undefined) for (const part of parts) writer.raw(part)
-    else {
+    if (parts !== undefined) {
+      for (const part of parts) writer.raw(bytesOf(part))
+      releaseParts(parts)
+    } else {
       try {
         this.method.response.write(response, writer)
       } catch (error) {
@@ -101,8 +104,9 @@ export class WorkerCall extends ServerCall {
     this.#hasReplied = true
   }
 
-  protected writeEncoded(parts: readonly Uint8Array[]): void {
+  protected writeEncoded(parts: readonly Part[]): void {
     this.#unacknowledgedBytes += this.host.link.sendShared(TO_WORKER.SEND, this.#slot, parts)
+    releaseParts(parts)
     this.#syncIfDue()
   }
 
@@ -111,9 +115,10 @@ export class WorkerCall extends ServerCall {
     link.send(TO_WORKER.CHUNKED_REPLY, this.#slot, undefined, Math.min(chunks.length, LENGTH_MAX))
     this.streamChunks(chunks, (parts) => {
       for (const part of parts) {
-        link.send(TO_WORKER.CHUNK, this.#slot, part)
+        link.send(TO_WORKER.CHUNK, this.#slot, bytesOf(part))
         this.#unacknowledgedBytes += part.length
       }
+      releaseParts(parts)
       this.#syncIfDue()
     })
   }

@@ -78,9 +78,13 @@ export class Backend {
       space: undefined,
       ...options,
     }
-    const { defer, onFailure, cacheBytesMax, space } = this.#options
+    const { defer, cacheBytesMax, space } = this.#options
     const small = new SmallBuckets(engine)
     const reads = new ReadGate(defer)
+    const onFailure = (failure: Error): void => {
+      reads.onFailure()
+      options.onFailure(failure)
+    }
     const segments = new SegmentSet(engine.segmentFiles, space)
     const writer = new BatchWriter({ engine, defer, onFailure, small, segments, space })
     this.#small = small

@@ -1,15 +1,19 @@
 import { DaemonError } from '../../base/errors.js'
 import { invariant } from '../../base/invariant.js'
+import type { OpenHold } from '../../core/mvcc/rows.js'
 
 /**
- * Coordinates reads of the engine with closing it. Once the gate is closed no read may begin, and
- * the engine stays open until the reads in flight have ended.
+ * Coordinates reads of the engine with closing it. Once the gate is closed, only a reader with a
+ * hold may begin a read. The engine stays open until the reads in flight and the holds have ended.
  */
 export class ReadGate {
   readonly #defer: (task: () => void) => void
+  /** At most one per response in flight, oldest first, each with its `tryFinish`. */
+  readonly #holds = new Map<OpenHold, () => boolean>()
   #count = 0
   #onEnd: (() => void) | undefined
   #isClosed = false
+  #hasFailed = false
 
   constructor(defer: (task: () => void) => void) {
     this.#defer = defer
@@ -36,8 +40,29 @@ export class ReadGate {
     }
   }
 
+  /** See `RowStore.holdOpen`. The gate must be open. */
+  hold(tryFinish: () => boolean): OpenHold {
+    invariant(!this.#isClosed, 'a closed backend is not held open')
+    const end = this.begin()
+    const hold: OpenHold = {
+      isHeld: () => this.#holds.has(hold),
+      release: () => {
+        if (this.#holds.delete(hold)) end()
+      },
+    }
+    this.#holds.set(hold, tryFinish)
+    return hold
+  }
+
+  /** From now on, no hold delays closing: a failed read is not called back, so it never finishes. */
+  onFailure(): void {
+    this.#hasFailed = true
+    if (this.#isClosed) this.close()
+  }
+
   close(): void {
     this.#isClosed = true
+    for (const [hold, tryFinish] of this.#holds) if (this.#hasFailed || !tryFinish()) hold.release()
   }
 
   /**

@@ -1,11 +1,12 @@
 import { AbortedByFailure, runAbortable } from '../../base/aborted-by-failure.js'
-import { buggify } from '../../base/fault-injection/buggify.js'
+import { buggify, threshold } from '../../base/fault-injection/buggify.js'
 import { failpoint } from '../../base/fault-injection/failpoints.js'
 import { invariant } from '../../base/invariant.js'
 import { runSteps } from '../../base/scheduling/steps.js'
 import type {
   BulkTombstones,
   NewValue,
+  OpenHold,
   RowCursor,
   RowHasher,
   RowStore,
@@ -18,7 +19,7 @@ import type { ReadGate } from './read-gate.js'
 import { StoredRowCursor } from './row-cursor.js'
 import type { SmallBuckets } from './small-buckets.js'
 import { StoredRowHasher } from './stored-row-hasher.js'
-import { ValueCache } from './value-cache.js'
+import { CACHED_BYTES_MAX, ValueCache } from './value-cache.js'
 
 /** The tombstones of a deletion of at least this many keys are encoded only when written. */
 const BULK_KEYS_MIN = 1000
@@ -131,6 +132,24 @@ export class StoredRows implements RowStore {
       }
       runAbortable(() => done(values))
     })
+  }
+
+  tryReadRow(main: number, sub: number, into: Uint8Array, at: number, length: number): boolean {
+    // In `getRows`, small rows share reads and enter the cache.
+    const isSmall = length <= threshold('range/referenced-bytes', CACHED_BYTES_MAX)
+    const known =
+      this.#writer.bufferedRow(main, sub) ?? (isSmall ? this.#cache.get(main, sub) : undefined)
+    if (known !== undefined) {
+      invariant(known.length === length, 'the key index has the size of a row')
+      into.set(known, at)
+      return true
+    }
+    const found = isSmall || this.isReadBudgetSpent ? undefined : this.#segments.find(main, sub)
+    return found?.segment.tryReadValue(found.position, into, at, length) ?? false
+  }
+
+  holdOpen(tryFinish: () => boolean): OpenHold {
+    return this.#options.reads.hold(tryFinish)
   }
 
   appendRow(main: number, sub: number, isTombstone: boolean, value: NewValue): void {

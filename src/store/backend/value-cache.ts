@@ -4,7 +4,7 @@ import { SLAB_BYTES } from '../../base/bytes/slab.js'
 const SUBS = 1024
 const MAIN_MAX = Number.MAX_SAFE_INTEGER / SUBS
 /** Reading a larger value from the page cache costs little compared with sending it. */
-const VALUE_BYTES_MAX = 4000
+export const CACHED_BYTES_MAX = 4000
 /** Each value follows its length. */
 const LENGTH_BYTES = 2
 /** A bucket has four cells of two numbers, a key and a position, and fills one CPU cache line. */
@@ -57,7 +57,7 @@ export class ValueCache {
   set(main: number, sub: number, value: Uint8Array): void {
     const { length } = value
     const bytes = LENGTH_BYTES + length
-    if (sub >= SUBS || main >= MAIN_MAX || length > VALUE_BYTES_MAX || bytes > this.#slabBytes)
+    if (sub >= SUBS || main >= MAIN_MAX || length > CACHED_BYTES_MAX || bytes > this.#slabBytes)
       return
     if (this.#cells === NO_CELLS) this.#cells = new Float64Array(BUCKET_NUMBERS << this.#bucketBits)
     if (this.#slabs.length === 0 || this.#usedBytes + bytes > this.#slabBytes) this.#addSlab()

@@ -1,6 +1,7 @@
 import { crc32c } from '../../base/bytes/crc32c.js'
 import { invariant } from '../../base/invariant.js'
 import type { Steps } from '../../base/scheduling/steps.js'
+import { ROW_KEY_BYTES, writeRevision } from '../../core/mvcc/row-key.js'
 import type { Row } from '../../core/mvcc/rows.js'
 import type { FileSpan, SegmentFiles } from '../../ports/segment-files.js'
 import { CorruptSegment, keySuffix, UnreadableSegment } from './corrupt-segment.js'
@@ -23,6 +24,8 @@ import { keyInIndex, type SegmentIndexWriter } from './segment-index.js'
 
 /** Consecutive records are read in blocks of up to this size, or of one record. */
 export const BLOCK_BYTES = 512 * 1024
+
+const rowKey = new Uint8Array(ROW_KEY_BYTES)
 
 /** The size and checksum of the index that follows the records of a sealed segment. */
 export interface SealedIndex {
@@ -122,6 +125,19 @@ export class Segment {
       throw error instanceof CorruptSegment ? this.#rowError(position, error) : error
     }
     return this.valueIn(record, 0, position)
+  }
+
+  /**
+   * Reads a value of `length` bytes to `into[at]`, and verifies it there. The start of its record
+   * is not read, because the table repeats it. Returns false on any problem, which `readValues`
+   * then reports; see also `SegmentFiles.tryRead`.
+   */
+  tryReadValue(position: number, into: Uint8Array, at: number, length: number): boolean {
+    const { id, table } = this
+    const offset = table.offset(position) + valueOffset(false)
+    if (!this.files.tryRead({ id, offset, length }, into, at)) return false
+    writeRevision(rowKey, 0, table.main(position), table.sub(position))
+    return crc32c(into, at, at + length, crc32c(rowKey)) === table.checksum(position)
   }
 
   /** Verifies the record at `bytes[at]` against the table, and returns its value. */

@@ -2,6 +2,7 @@
  * A single-member cluster with an in-memory disk and storage engine, and its v3 API without
  * sockets.
  */
+
 import type { Access } from '../../../src/api/v3/access.js'
 import { accessByIdentity } from '../../../src/api/v3/auth/identity.js'
 import { LoginThrottle } from '../../../src/api/v3/auth/login-throttle.js'
@@ -13,6 +14,7 @@ import type { ServiceContext } from '../../../src/api/v3/service-context.js'
 import { serviceMethods } from '../../../src/api/v3/services.js'
 import { SimpleTokens } from '../../../src/api/v3/tokens/simple-tokens.js'
 import type { TokenProvider } from '../../../src/api/v3/tokens/token-provider.js'
+import { overwriteReleasedBuffers } from '../../../src/base/bytes/buffer-pool.js'
 import { Membership } from '../../../src/core/membership/membership.js'
 import { composeMember } from '../../../src/member/compose/compose-member.js'
 import type { Member } from '../../../src/member/member.js'
@@ -33,6 +35,8 @@ import { QuickPasswords } from '../v2/quick-passwords.js'
 
 /** Shared by all members of a process, so that no two of them issue the same token. */
 const random = createRandom(testSeed())
+
+overwriteReleasedBuffers()
 
 const TICK_MS = 100
 const ELECTION_TICKS = 10

@@ -1,4 +1,5 @@
 /** A fake server call that records a handler's responses and final status. */
+import { type Part, unpooled } from '../../../src/base/bytes/buffer-pool.js'
 import type { Codec } from '../../../src/wire/codec.js'
 
 export class PlayedCall<Response> {
@@ -39,8 +40,9 @@ export class PlayedCall<Response> {
     // A handler that only forwards messages passes them as bytes.
     return this.sendEncoded([response instanceof Uint8Array ? response : codec.encode(response)])
   }
-  sendEncoded(parts: readonly Uint8Array[]): boolean {
-    if (this.ending === '') this.responses.push(this.#codec.decode(Buffer.concat(parts)))
+  sendEncoded(parts: readonly Part[]): boolean {
+    const message = Buffer.concat(parts.map(unpooled))
+    if (this.ending === '') this.responses.push(this.#codec.decode(message))
     return true
   }
   end(): void {

@@ -1,8 +1,8 @@
 // Goal: the log has the size of a slow range's response without encoding it again. Method: compare
 // with the size of the encoded response.
 import { expect, test } from 'vitest'
-import { framedBytes } from '../../../src/api/v3/kv/large-range.js'
 import { revision } from '../../../src/base/ids.js'
+import { framedBytes } from '../../../src/core/mvcc/range/key-value-fields.js'
 import { rangeResponseText } from '../../../src/member/observe/response-text.js'
 import { preEncoded } from '../../../src/wire/codec.js'
 import { KeyValue } from '../../../src/wire/mvccpb.js'
@@ -22,7 +22,7 @@ test.each([
   const { length } = RangeResponse.encode({ ...reply, header })
   const wanted = `range_response_count:${kvs.length} size:${length}`
   expect(rangeResponseText({ reply, revision: 1000 })).toBe(wanted)
-  const framed = kvs.reduce((sum, kv) => sum + framedBytes(kv as unknown as Uint8Array), 0)
+  const framed = kvs.reduce((sum, kv) => sum + framedBytes((kv as unknown as Uint8Array).length), 0)
   const sent = { count: kvs.length, framedBytes: framed }
   expect(rangeResponseText({ reply: { ...reply, kvs: [] }, revision: 1000, sent })).toBe(wanted)
 })

@@ -1,18 +1,23 @@
-// Goal: a pooled buffer is reused only after the kernel has copied its bytes. Method: a real socket
-// whose peer does not read at first; each chunk is filled with its own byte value, so that early
-// reuse corrupts the output.
+// Goal: a pooled buffer is reused only after the kernel has copied its bytes, and large responses
+// yield to small ones. Method: a real socket whose peer does not read at first; each chunk is
+// filled with its own byte value, so that early reuse corrupts the output.
 import { once } from 'node:events'
 import { type AddressInfo, connect, createServer, type Socket } from 'node:net'
 import * as tls from 'node:tls'
 import { expect, onTestFinished, test, vi } from 'vitest'
-import { acquireBuffer, clearBufferPool } from '../../../src/base/bytes/buffer-pool.js'
+import {
+  clearBufferPool,
+  overwriteReleasedBuffers,
+  PooledBuffer,
+} from '../../../src/base/bytes/buffer-pool.js'
 import { FlushQueue } from '../../../src/net/http2/framing/flush-queue.js'
 import { Sender } from '../../../src/net/http2/framing/sender.js'
 import { TrafficCounters } from '../../../src/net/http2/framing/traffic-counters.js'
 import { FRAME_HEADER_BYTES } from '../../../src/net/http2/protocol.js'
 import { Http2Stream, type StreamConsumer, type StreamHost } from '../../../src/net/http2/stream.js'
 
-/** Ends with a frame that is referenced. */
+overwriteReleasedBuffers()
+
 const PART_BYTES = 60_000
 const WINDOW_BYTES = 2 ** 30
 const nextTurn = (): Promise<void> => new Promise((done) => setImmediate(done))
@@ -50,25 +55,41 @@ async function openStream(isTls: boolean) {
   socket.on('drain', () => sender.onDrain())
   const consumer = { onWritable: () => undefined } as StreamConsumer
   const host = {} as StreamHost
-  const stream = new Http2Stream({ id: 1, host, sender, consumer, receiveWindow: 0 })
-  return { client, socket, sender, stream }
+  const streamOf = (id: number) => new Http2Stream({ id, host, sender, consumer, receiveWindow: 0 })
+  /** Reads until everything that is queued has arrived. */
+  const receiveAll = async (): Promise<Buffer> => {
+    const chunks: Buffer[] = []
+    client.on('data', (chunk: Buffer) => chunks.push(chunk)).resume()
+    await vi.waitUntil(() => sender.queuedBytes + sender.pendingBytes === 0, { timeout: 20_000 })
+    socket.end()
+    await once(client, 'end')
+    return Buffer.concat(chunks)
+  }
+  return { socket, sender, stream: streamOf(1), streamOf, receiveAll }
 }
 
-function payloadOf(frames: Buffer): Buffer {
-  const payloads: Buffer[] = []
-  for (let at = 0; at < frames.length; ) {
-    const end = at + FRAME_HEADER_BYTES + frames.readUIntBE(at, 3)
-    payloads.push(frames.subarray(at + FRAME_HEADER_BYTES, end))
+function pooled(length: number, byte = 0): PooledBuffer {
+  const part = new PooledBuffer(length)
+  part.bytes.fill(byte)
+  return part
+}
+
+function framesOf(output: Buffer): { readonly id: number; readonly payload: Buffer }[] {
+  const frames = []
+  for (let at = 0; at < output.length; ) {
+    const end = at + FRAME_HEADER_BYTES + output.readUIntBE(at, 3)
+    const payload = output.subarray(at + FRAME_HEADER_BYTES, end)
+    frames.push({ id: output.readUInt32BE(at + 5), payload })
     at = end
   }
-  return Buffer.concat(payloads)
+  return frames
 }
 
 test.for([
   'TCP',
   'TLS',
 ])('a slow %s reader gets intact data although buffers are reused', async (kind) => {
-  const { client, socket, sender, stream } = await openStream(kind === 'TLS')
+  const { sender, stream, receiveAll } = await openStream(kind === 'TLS')
   const sent: Buffer[] = []
   const buffers: ArrayBufferLike[] = []
   const placeOf = ({ buffer, byteOffset }: Uint8Array): string => {
@@ -77,21 +98,45 @@ test.for([
   }
   const places = new Set<string>()
   const send = async (): Promise<void> => {
-    const part = acquireBuffer(PART_BYTES).fill(sent.length)
-    places.add(placeOf(part))
-    sent.push(Buffer.from(part))
+    const part = pooled(PART_BYTES, sent.length)
+    places.add(placeOf(part.bytes))
+    sent.push(Buffer.from(part.bytes))
     stream.sendParts([part])
     sender.flush()
     await nextTurn()
   }
   while (stream.queuedBytes < 10 * PART_BYTES) await send()
   expect(places.size).toBeLessThan(sent.length)
-  const chunks: Buffer[] = []
-  client.on('data', (chunk: Buffer) => chunks.push(chunk)).resume()
-  await vi.waitUntil(() => stream.queuedBytes + sender.pendingBytes === 0, { timeout: 20_000 })
-  socket.end()
-  await once(client, 'end')
-  expect(payloadOf(Buffer.concat(chunks)).equals(Buffer.concat(sent))).toBe(true)
-  const again = Array.from(places, () => placeOf(acquireBuffer(PART_BYTES)))
+  const payloads = framesOf(await receiveAll()).map(({ payload }) => payload)
+  expect(Buffer.concat(payloads).equals(Buffer.concat(sent))).toBe(true)
+  const again = Array.from(places, () => placeOf(pooled(PART_BYTES).bytes))
   expect(new Set(again)).toEqual(places)
+})
+
+test('small responses overtake a large one, but leave it half of the connection', async () => {
+  const { sender, stream, streamOf, receiveAll } = await openStream(false)
+  sender.window = 0
+  stream.sendParts(Array.from({ length: 4 }, () => pooled(256 * 1024)))
+  for (let at = 1; at <= 512; at++) streamOf(2 * at + 1).sendParts([new Uint8Array(1024)])
+  sender.window = WINDOW_BYTES
+  sender.pump()
+  const ids = framesOf(await receiveAll()).map(({ id }) => id)
+  expect(ids.indexOf(1)).toBe(256)
+  expect(ids.findLastIndex((id) => id !== 1)).toBeLessThan(512 + 32)
+})
+
+test('a full socket with a tiny window does not get a large buffer for each frame', async () => {
+  const { socket, sender, stream } = await openStream(false)
+  // Like a full socket, a corked one keeps what is written.
+  socket.cork()
+  const write = vi.spyOn(socket, 'write')
+  sender.window = 0
+  stream.sendParts([pooled(PART_BYTES)])
+  for (let at = 0; at < 10; at++) {
+    sender.window = 1
+    sender.pump()
+    sender.flush()
+  }
+  const sizes = write.mock.calls.map(([bytes]) => (bytes as Uint8Array).buffer.byteLength)
+  expect([sizes.length, sizes.filter((size) => size > PART_BYTES).length]).toEqual([10, 1])
 })

@@ -4,6 +4,7 @@ import { kvMethods } from '../../../src/api/v3/kv/kv-service.js'
 import { rangeStreamMethod } from '../../../src/api/v3/kv/range-stream.js'
 import { ResponseMemoryBudget } from '../../../src/api/v3/kv/response-memory-budget.js'
 import type { ServiceContext } from '../../../src/api/v3/service-context.js'
+import { overwriteReleasedBuffers } from '../../../src/base/bytes/buffer-pool.js'
 import type { Member } from '../../../src/member/member.js'
 import type { Scheduler } from '../../../src/ports/clock.js'
 import type { RpcMethod } from '../../../src/ports/rpc.js'
@@ -20,6 +21,8 @@ export interface Services {
   /** By path. */
   readonly methods: ReadonlyMap<string, RpcMethod>
 }
+
+overwriteReleasedBuffers()
 
 const known = new WeakMap<Member, Services>()
 

@@ -1,3 +1,4 @@
+import { type Part, unpooled } from '../../../src/base/bytes/buffer-pool.js'
 import type {
   ChunkedResponse,
   RpcFailure,
@@ -26,6 +27,8 @@ export interface SlowCallOptions {
 }
 
 const CANCELLED: RpcFailure = { status: 1, message: 'the client cancelled the call' }
+
+const joined = (parts: readonly Part[]): Uint8Array => Buffer.concat(parts.map(unpooled))
 
 /** The server's side of a call, as a transport provides it, with a client that may read slowly. */
 export class SlowCall implements UnaryCall<unknown>, StreamCall<unknown> {
@@ -85,9 +88,7 @@ export class SlowCall implements UnaryCall<unknown>, StreamCall<unknown> {
       this.#chunked = chunked
       this.#pull(chunked, [])
     } else {
-      this.#messages.push(
-        Buffer.concat(method.inParts?.(response) ?? [method.response.encode(response)]),
-      )
+      this.#messages.push(joined(method.inParts?.(response) ?? [method.response.encode(response)]))
       this.#finish(undefined)
     }
   }
@@ -96,9 +97,9 @@ export class SlowCall implements UnaryCall<unknown>, StreamCall<unknown> {
     return this.sendEncoded([this.#options.method.response.encode(response)])
   }
 
-  sendEncoded(parts: readonly Uint8Array[]): boolean {
+  sendEncoded(parts: readonly Part[]): boolean {
     if (this.#isOver) return true
-    this.#messages.push(Buffer.concat(parts))
+    this.#messages.push(joined(parts))
     if (this.#isBlocked) return false
     const stallUs = this.#options.stallUs()
     if (stallUs === 0) return true
@@ -123,7 +124,7 @@ export class SlowCall implements UnaryCall<unknown>, StreamCall<unknown> {
       if (this.#isOver) return
       if ('status' in parts) this.#finish(parts)
       else if (parts.length > 0) {
-        received.push(Buffer.concat(parts))
+        received.push(joined(parts))
         this.#options.node.defer(this.#options.stallUs(), () => {
           if (!this.#isOver) this.#pull(chunked, received)
         })

@@ -69,6 +69,16 @@ export class SimulatedSegmentFiles implements SegmentFiles {
     return bytes.subarray(0, this.#disk.readInto(this.pathOf(id), offset, bytes))
   }
 
+  tryRead(span: FileSpan, into: Uint8Array, at: number): boolean {
+    try {
+      const bytes = this.readSync(span)
+      into.set(bytes, at)
+      return bytes.length === span.length
+    } catch {
+      return false
+    }
+  }
+
   read(span: FileSpan, done: ReadDone, buffer?: Uint8Array): void {
     const fits = buffer !== undefined && buffer.length >= span.length
     // A caller that still uses the buffer's previous contents reads garbage.

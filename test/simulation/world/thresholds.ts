@@ -38,6 +38,7 @@ const CHOICES: Readonly<Record<ThresholdName, readonly number[]>> = {
   'range/large-bytes': BYTES,
   'range/liveness-changes': KEYS,
   'range/part-bytes': BYTES,
+  'range/pooled-bytes': [1, 60],
   'range/referenced-bytes': BYTES,
   'range/send-slots': [1, 2, 4],
   'range/small-response-bytes': BYTES,
@@ -81,6 +82,7 @@ const CHOICES: Readonly<Record<ThresholdName, readonly number[]>> = {
 export const SMALL_CHUNKS: Thresholds = {
   'range/chunk-kvs': 1,
   'range/chunked-bytes': 1,
+  'range/pooled-bytes': 1,
   'range/small-response-bytes': 1,
 }
 

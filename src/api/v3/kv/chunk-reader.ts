@@ -1,7 +1,8 @@
 import { threshold } from '../../../base/fault-injection/buggify.js'
-import type { RangeChunk, RangeCursor } from '../../../core/mvcc/range/range-cursor.js'
+import type { FieldsChunk, RangeChunk, RangeCursor } from '../../../core/mvcc/range/range-cursor.js'
 import type { RpcFailure } from '../../../ports/rpc.js'
 import { failureOf } from '../method.js'
+import { keyValueParts, lengthOf } from './large-range.js'
 import type { ResponseMemoryBudget } from './response-memory-budget.js'
 
 /** Maximum size of a chunk, bytes, unless it is a single key-value. */
@@ -9,6 +10,15 @@ export const CHUNK_BYTES = 256 * 1024
 export const CHUNK_KVS_MAX = 1000
 /** A chunk this small is not worth an event-loop iteration of its own. */
 const AT_ONCE_MAX = 100
+
+/** Which key-values the next chunk may have, and as which protobuf field. */
+interface FieldsWanted {
+  readonly field: number
+  /** Limits the key-values that are read. Default: CHUNK_KVS_MAX. */
+  readonly kvsMax?: number
+  /** Limits the key-values that remain after the cursor's filters. Default: no limit. */
+  readonly returnedMax?: number
+}
 
 /** Reads the chunks of one response. It shares CPU time and memory fairly with other clients. */
 export class ChunkReader {
@@ -50,12 +60,45 @@ export class ChunkReader {
     }
     chunkSlots.acquire(this.#client, () => {
       if (cursor.isClosed) deliver(failureOf('CANCELED'))
-      else
-        cursor.next(
-          Math.min(kvsMax, threshold('range/chunk-kvs', CHUNK_KVS_MAX)),
-          onRead,
-          threshold('range/chunk-bytes', CHUNK_BYTES),
-        )
+      else cursor.next(kvsPerChunk(kvsMax), onRead, bytesPerChunk())
     })
   }
+
+  /** Like `next`, for key-values that are sent at once. Whole rows are read into the response. */
+  nextFields(
+    { field, kvsMax = CHUNK_KVS_MAX, returnedMax = CHUNK_KVS_MAX }: FieldsWanted,
+    done: (chunk: FieldsChunk | RpcFailure) => void,
+  ): void {
+    const { cursor } = this
+    if (!cursor.hasWholeRows) {
+      this.next((chunk) => {
+        if ('status' in chunk) done(chunk)
+        else {
+          const kvs = chunk.kvs.slice(0, returnedMax)
+          const { isFull, isEnd } = chunk
+          done({ parts: keyValueParts(kvs, field), returned: kvs.length, isFull, isEnd })
+        }
+      }, kvsMax)
+      return
+    }
+    const budget = this.#budget
+    const deliver = (chunk: FieldsChunk | RpcFailure): void => {
+      budget.chunkSlots.release()
+      if ('parts' in chunk) budget.reportChurn(lengthOf(chunk.parts))
+      done(chunk)
+    }
+    const read = (): void => {
+      const count = kvsPerChunk(Math.min(kvsMax, returnedMax))
+      if (cursor.isClosed) deliver(failureOf('CANCELED'))
+      else
+        cursor.nextFields({ field, kvsMax: count, bytesMax: bytesPerChunk() }, (chunk) =>
+          deliver('code' in chunk ? failureOf(chunk.code) : chunk),
+        )
+    }
+    budget.chunkSlots.acquire(this.#client, () => budget.scheduler.add(read, this.#client))
+  }
 }
+
+const kvsPerChunk = (kvsMax: number): number =>
+  Math.min(kvsMax, threshold('range/chunk-kvs', CHUNK_KVS_MAX))
+const bytesPerChunk = (): number => threshold('range/chunk-bytes', CHUNK_BYTES)

@@ -1,22 +1,13 @@
 import { isBytes } from '../../../base/any-realm.js'
+import type { Part } from '../../../base/bytes/buffer-pool.js'
 import type { ChunkedResponse, RpcFailure } from '../../../ports/rpc.js'
 import type { Encodable } from '../../../wire/codec.js'
 import { RangeResponse, type ResponseHeader } from '../../../wire/rpc.js'
-import type { KeyValueSource } from './key-value-sources.js'
-import { KEY_VALUES_FIELD, keyValueParts } from './large-range.js'
+import { lengthOf } from './large-range.js'
 import type { SendSlots } from './send-slots.js'
 
-/** Key-values of one field of a response, which are produced while they are sent. */
-interface KeyValueSegment {
-  readonly source: KeyValueSource
-  /** The protobuf field number. */
-  readonly field: number
-  /** The total size of what `source` will return, including tags and lengths. */
-  readonly length: number
-}
-
-/** A consecutive part of an encoded message. */
-export type Segment = Uint8Array | KeyValueSegment
+/** A consecutive part of a message: encoded, or key-values that are produced while they are sent. */
+export type Segment = Uint8Array | ChunkedResponse
 
 interface ChunkedMessageOptions {
   readonly slots: SendSlots
@@ -34,9 +25,6 @@ interface ChunkedMessageOptions {
 
 /** The cause for `explain` if a response gets no send slot. It must not suggest a retry. */
 const NO_SLOT: RpcFailure = { status: 8, message: 'other large responses are not being read' }
-
-export const lengthOf = (segments: readonly Segment[]): number =>
-  segments.reduce((sum, { length }) => sum + length, 0)
 
 /** A unary response that is sent in chunks, with backpressure. */
 export class ChunkedMessage implements ChunkedResponse {
@@ -56,11 +44,11 @@ export class ChunkedMessage implements ChunkedResponse {
     this.#options = options
     this.#segments = segments.filter(({ length }) => length > 0).reverse()
     for (const segment of segments) {
-      if (segment.length === 0 && 'source' in segment) segment.source.close()
+      if (segment.length === 0 && !isBytes(segment)) segment.close()
     }
   }
 
-  next(done: (parts: readonly Uint8Array[] | RpcFailure) => void): void {
+  next(done: (parts: readonly Part[] | RpcFailure) => void): void {
     const { slots, client, explain, onProgress } = this.#options
     if (this.#releaseSlot === undefined) {
       this.#releaseSlot = slots.acquire(client, (failure) =>
@@ -68,37 +56,41 @@ export class ChunkedMessage implements ChunkedResponse {
       )
       return
     }
-    slots.onProgress()
     onProgress?.()
-    if (this.#hasKeyValues) this.#read([], done)
+    const endChunk = slots.beginChunk()
+    const deliver: typeof done = (parts) => {
+      endChunk()
+      done(parts)
+    }
+    if (this.#hasKeyValues) this.#read([], deliver)
     else {
       const rest = this.#segments.splice(0).reverse() as Uint8Array[]
-      slots.loop.soon(() => done(rest))
+      slots.loop.soon(() => deliver(rest))
     }
   }
 
   close(): void {
-    for (const segment of this.#segments.splice(0)) if ('source' in segment) segment.source.close()
+    for (const segment of this.#segments.splice(0)) if (!isBytes(segment)) segment.close()
     this.#releaseSlot?.()
     this.#options.onClosed?.()
   }
 
   get #hasKeyValues(): boolean {
-    return this.#segments.findLastIndex((segment) => 'source' in segment) >= 0
+    return this.#segments.findLastIndex((segment) => !isBytes(segment)) >= 0
   }
 
   /** Appends the encoded segments and the next key-values to `parts`. */
-  #read(parts: Uint8Array[], done: (parts: readonly Uint8Array[] | RpcFailure) => void): void {
+  #read(parts: Part[], done: (parts: readonly Part[] | RpcFailure) => void): void {
     const segments = this.#segments
     while (isBytes(segments.at(-1))) parts.push(segments.pop() as Uint8Array)
-    const segment = segments.at(-1) as KeyValueSegment | undefined
+    const segment = segments.at(-1) as ChunkedResponse | undefined
     if (segment === undefined) {
       done(parts)
       return
     }
-    segment.source.next((kvs) => {
+    segment.next((kvs) => {
       if ('status' in kvs) done(this.#options.explain?.(kvs) ?? kvs)
-      else if (kvs.length > 0) done(parts.concat(keyValueParts(kvs, segment.field)))
+      else if (kvs.length > 0) done(parts.concat(kvs))
       else {
         segments.pop()
         this.#read(parts, done)
@@ -110,9 +102,8 @@ export class ChunkedMessage implements ChunkedResponse {
 /** The segments of a RangeResponse. */
 export function rangeSegments(
   { header, more, count }: Omit<Encodable<typeof RangeResponse>, 'kvs'>,
-  { source, framedBytes }: Readonly<{ source: KeyValueSource; framedBytes: number }>,
+  kvs: ChunkedResponse,
 ): Segment[] {
-  const kvs = { source, field: KEY_VALUES_FIELD, length: framedBytes }
   return [RangeResponse.encode({ header }), kvs, RangeResponse.encode({ more, count })]
 }
 

@@ -11,8 +11,8 @@ import type { CallContext, RpcFailure } from '../../../ports/rpc.js'
 import * as rpc from '../../../wire/rpc.js'
 import { clientOf } from '../auth/permission-checks.js'
 import { failureOf, type ServiceContext } from '../method.js'
-import { ChunkedMessage, lengthOf, rangeSegments, type Segment } from './chunked-message.js'
-import { fieldPrefix } from './large-range.js'
+import { ChunkedMessage, rangeSegments, type Segment } from './chunked-message.js'
+import { fieldPrefix, KEY_VALUES_FIELD, lengthOf } from './large-range.js'
 import { type CollectedRange, collectRange } from './range-collector.js'
 
 /** Protobuf field numbers. */
@@ -89,7 +89,8 @@ export function completeResponse(
     const [message, { request, position }] = entry.value
     const cursor = store.openRangeAt(queryOf(request), position, hold)
     const bufferBytesMax = threshold('txn/buffer-bytes', BUFFER_BYTES_MAX)
-    collectRange({ context, call, request, cursor, earlierBytes, bufferBytesMax }, (result) => {
+    const options = { context, call, request, cursor, earlierBytes, bufferBytesMax }
+    collectRange({ ...options, field: keyValuesField(message) }, (result) => {
       if ('status' in result) {
         for (const { source } of results.values()) source.close()
         hold.release()
@@ -98,11 +99,17 @@ export function completeResponse(
         return
       }
       results.set(message, result)
-      if (result.buffered !== undefined) earlierBytes += result.framedBytes
+      if (result.buffered !== undefined) earlierBytes += result.source.length
       readNext()
     })
   }
   readNext()
+}
+
+/** The number of the field that holds the key-values of a range, a put or a deletion. */
+function keyValuesField(message: object): number {
+  if ('prevKvs' in message) return DELETE_PREV_KVS
+  return 'kvs' in message ? KEY_VALUES_FIELD : PUT_PREV_KV
 }
 
 /** Clients retry after some of the causes, such as a stopped member, so the status is replaced. */
@@ -150,21 +157,21 @@ function operationSegments(operation: rpc.ResponseOp, results: Results): Segment
     return asField(OP_DELETE_RANGE, deletionSegments(responseDeleteRange, result))
   }
   if (responseRange !== undefined) {
-    return asField(OP_RANGE, rangeSegments({ header, more, count }, result))
+    return asField(OP_RANGE, rangeSegments({ header, more, count }, result.source))
   }
   return asField(OP_PUT, putSegments(header, result))
 }
 
 function putSegments(
   header: rpc.ResponseHeader | undefined,
-  { source, framedBytes: length }: CollectedRange,
+  { source }: CollectedRange,
 ): Segment[] {
-  return [rpc.PutResponse.encode({ header }), { source, field: PUT_PREV_KV, length }]
+  return [rpc.PutResponse.encode({ header }), source]
 }
 
 function deletionSegments(
   response: rpc.DeleteRangeResponse,
-  { source, framedBytes: length }: CollectedRange,
+  { source }: CollectedRange,
 ): Segment[] {
-  return [rpc.DeleteRangeResponse.encode(response), { source, field: DELETE_PREV_KVS, length }]
+  return [rpc.DeleteRangeResponse.encode(response), source]
 }

@@ -1,14 +1,20 @@
-/** The sources of a large response's key-values while it is sent: memory or the MVCC store. */
+/**
+ * The sources of a large response's key-values while it is sent: memory or the MVCC store. Each
+ * produces one repeated field of the response, and closes itself at its end.
+ */
 import { threshold } from '../../../base/fault-injection/buggify.js'
-import type { RpcFailure } from '../../../ports/rpc.js'
+import { invariant } from '../../../base/invariant.js'
+import type { ChunkedResponse } from '../../../ports/rpc.js'
 import { CHUNK_BYTES, type ChunkReader } from './chunk-reader.js'
+import { keyValueParts } from './large-range.js'
 import type { TaskScheduler } from './response-scheduler.js'
 
-export interface KeyValueSource {
-  /** Returns the next encoded key-values, or none at the end. `done` is called asynchronously. */
-  next(done: (kvs: readonly Uint8Array[] | RpcFailure) => void): void
-  /** Stops reading. Idempotent. */
-  close(): void
+/** A repeated field of key-values. */
+export interface KeyValueField {
+  /** The protobuf field number. */
+  readonly field: number
+  /** The size of the key-values, including tags and lengths. */
+  readonly length: number
 }
 
 const NOTHING = new Uint8Array(0)
@@ -16,9 +22,10 @@ const NOTHING = new Uint8Array(0)
 /** Serves key-values from memory. `onTaken` reports the key-values that are released. */
 export function bufferedKeyValues(
   kvs: Uint8Array[],
+  { field, length }: KeyValueField,
   scheduler: TaskScheduler,
   onTaken: (bytes: number, count: number) => void,
-): KeyValueSource {
+): ChunkedResponse {
   let at = 0
   const take = (bytesMax: number): readonly Uint8Array[] => {
     const taken: Uint8Array[] = []
@@ -33,46 +40,46 @@ export function bufferedKeyValues(
     onTaken(bytes, taken.length)
     return taken
   }
+  const nextParts = () => keyValueParts(take(threshold('range/chunk-bytes', CHUNK_BYTES)), field)
   return {
-    next: (done) => scheduler.add(() => done(take(threshold('range/chunk-bytes', CHUNK_BYTES)))),
+    length,
+    next: (done) => scheduler.add(() => done(nextParts())),
     close: () => void take(Number.POSITIVE_INFINITY),
   }
 }
 
-/** Serves up to `limit` key-values by reading the range again while it is sent. */
+/** Serves the first `count` key-values of a rewound cursor, reading each chunk when it is due. */
 export function storedKeyValues(
   reader: ChunkReader,
-  limit: number,
+  { field, length, count }: KeyValueField & Readonly<{ count: number }>,
   onClosed: () => void,
-): KeyValueSource {
+): ChunkedResponse {
   const { cursor } = reader
-  let left = limit
-  let isEnd = false
+  let left = count
   const close = (): void => {
     if (cursor.isClosed) return
     cursor.close()
     onClosed()
   }
-  const next: KeyValueSource['next'] = (done) => {
-    if (cursor.isClosed || isEnd || left === 0) {
+  const next: ChunkedResponse['next'] = (done) => {
+    if (left === 0) {
       close()
       reader.defer(() => done([]))
       return
     }
     cursor.hold.onClientProgress()
-    reader.next((chunk) => {
+    reader.nextFields({ field, returnedMax: left }, (chunk) => {
       if ('status' in chunk) {
         close()
         done(chunk)
         return
       }
-      const kvs = chunk.kvs.slice(0, left)
-      left -= kvs.length
-      isEnd = chunk.isEnd
+      left -= chunk.returned
+      invariant(left === 0 || !chunk.isEnd, 'a range has the same key-values in each pass')
       // A chunk may contain no key that existed at the revision.
-      if (kvs.length === 0) next(done)
-      else done(kvs)
+      if (chunk.returned === 0) next(done)
+      else done(chunk.parts)
     })
   }
-  return { next, close }
+  return { length, next, close }
 }

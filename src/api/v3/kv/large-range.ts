@@ -1,8 +1,9 @@
 /** Encodes large range responses in parts. One big buffer would block other requests. */
 
 import { isBytes } from '../../../base/any-realm.js'
-import { acquireBuffer } from '../../../base/bytes/buffer-pool.js'
+import { acquirePart, bytesOf, type Part } from '../../../base/bytes/buffer-pool.js'
 import { threshold } from '../../../base/fault-injection/buggify.js'
+import { framedBytes, writeFrame } from '../../../core/mvcc/range/key-value-fields.js'
 import type { RpcFailure } from '../../../ports/rpc.js'
 import { type Encodable, preEncodedBytes } from '../../../wire/codec.js'
 import { RangeResponse } from '../../../wire/rpc.js'
@@ -20,8 +21,6 @@ export const TOO_LARGE: RpcFailure = {
 }
 /** The field number of `kvs` in a RangeResponse. */
 export const KEY_VALUES_FIELD = 2
-/** The protobuf wire type of a message. */
-const LENGTH_DELIMITED = 2
 /** A tag of one byte, and a length of up to 53 bits. */
 const PREFIX_BYTES_MAX = 9
 
@@ -31,7 +30,7 @@ const PREFIX_BYTES_MAX = 9
  */
 export function rangeInParts(
   response: Encodable<typeof RangeResponse>,
-): readonly Uint8Array[] | undefined {
+): readonly Part[] | undefined {
   const { header, kvs = [], more, count } = response
   const isJoined = isBytes(kvs)
   const isSmall = isJoined
@@ -49,8 +48,8 @@ export function rangeInParts(
 export function keyValueParts(
   kvs: readonly Uint8Array[],
   field = KEY_VALUES_FIELD,
-): readonly Uint8Array[] {
-  const parts: Uint8Array[] = []
+): readonly Part[] {
+  const parts: Part[] = []
   const partBytes = threshold('range/part-bytes', PART_BYTES)
   const referencedBytesMin = threshold('range/referenced-bytes', REFERENCED_BYTES_MIN)
   for (let from = 0; from < kvs.length; ) {
@@ -63,17 +62,18 @@ export function keyValueParts(
       bytes += length + (length < 0x80 ? 2 : 3)
     }
     const large = length >= referencedBytesMin ? kvs[to] : undefined
-    const part = acquireBuffer(bytes + (large === undefined ? 0 : framedBytes(large) - length))
+    const part = acquirePart(bytes + (large === undefined ? 0 : framedBytes(length) - length))
+    const into = bytesOf(part)
     let at = 0
     for (; from < to; from++) {
       const kv = kvs[from] as Uint8Array
-      at = writeFrame(part, at, field, kv.length)
-      part.set(kv, at)
+      at = writeFrame(into, at, field, kv.length)
+      into.set(kv, at)
       at += kv.length
     }
     parts.push(part)
     if (large === undefined) continue
-    at = writeFrame(part, at, field, length)
+    writeFrame(into, at, field, length)
     parts.push(large)
     from++
   }
@@ -86,19 +86,6 @@ export function fieldPrefix(field: number, length: number): Uint8Array {
   return prefix.subarray(0, writeFrame(prefix, 0, field, length))
 }
 
-/** Writes the tag and the length of a message field; returns the position after them. */
-function writeFrame(part: Uint8Array, start: number, field: number, length: number): number {
-  let at = start
-  part[at++] = field * 8 + LENGTH_DELIMITED
-  let rest = length
-  for (; rest > 0x7f; rest = Math.floor(rest / 0x80)) part[at++] = (rest & 0x7f) | 0x80
-  part[at++] = rest
-  return at
-}
-
-/** The size of an encoded key-value in a response, including its tag and length. */
-export function framedBytes({ length }: Uint8Array): number {
-  let bytes = 2 + length
-  for (let left = length >>> 7; left > 0; left >>>= 7) bytes++
-  return bytes
-}
+/** The total size of the parts or segments of a message, bytes. */
+export const lengthOf = (parts: readonly Readonly<{ length: number }>[]): number =>
+  parts.reduce((sum, { length }) => sum + length, 0)

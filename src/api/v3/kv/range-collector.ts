@@ -1,16 +1,17 @@
 import { threshold } from '../../../base/fault-injection/buggify.js'
+import { framedBytes } from '../../../core/mvcc/range/key-value-fields.js'
 import type { RangeChunk, RangeCursor } from '../../../core/mvcc/range/range-cursor.js'
 import {
   isSortedByKey,
   type RangeOptions,
   RangeOrder,
 } from '../../../core/mvcc/range/range-order.js'
-import type { CallContext, RpcFailure } from '../../../ports/rpc.js'
+import type { CallContext, ChunkedResponse, RpcFailure } from '../../../ports/rpc.js'
 import { clientOf } from '../auth/permission-checks.js'
 import { failureOf, type ServiceContext } from '../method.js'
 import { ChunkReader } from './chunk-reader.js'
-import { bufferedKeyValues, type KeyValueSource, storedKeyValues } from './key-value-sources.js'
-import { framedBytes, TOO_LARGE } from './large-range.js'
+import { bufferedKeyValues, type KeyValueField, storedKeyValues } from './key-value-sources.js'
+import { KEY_VALUES_FIELD, TOO_LARGE } from './large-range.js'
 import { type ResponseMemoryBudget, SMALL_RESPONSE_BYTES } from './response-memory-budget.js'
 
 /** Key-values sorted per task, which takes less than a millisecond. */
@@ -23,21 +24,23 @@ export interface CollectedRange {
   /** As in a RangeResponse. */
   readonly count: number
   readonly more: boolean
-  /** The key-values of the response: their number, and their size with tags and lengths. */
+  /** Number of key-values in the response. */
   readonly returned: number
-  readonly framedBytes: number
-  /** Produces the key-values. Must be closed. */
-  readonly source: KeyValueSource
-  /** The key-values, until `source` is used. Undefined if `source` reads them again. */
+  /** Produces the key-values, with their tags and lengths. Must be closed. */
+  readonly source: ChunkedResponse
+  /** The key-values, until `source` is used. Undefined if `source` reads them itself. */
   readonly buffered: readonly Uint8Array[] | undefined
 }
 
-interface CollectorOptions {
+/** A range request, and the cursor that reads it. */
+export interface CollectorOptions {
   readonly context: ServiceContext
   readonly call: CallContext
   readonly request: RangeOptions
   /** It is closed on failure, or else with the result's source. */
   readonly cursor: RangeCursor
+  /** The protobuf field number of the key-values. Default: that of a RangeResponse. */
+  readonly field?: number
   /** Bytes that earlier ranges of the same response have buffered. Default 0. */
   readonly earlierBytes?: number
   /** Above this total, key-values that can be read again are not buffered. Default: no limit. */
@@ -140,7 +143,7 @@ class RangeCollector {
       if (this.#hasMore) return
       this.#count++
       this.#bytes += kv.length
-      this.#framedBytes += framedBytes(kv)
+      this.#framedBytes += framedBytes(kv.length)
       this.#kvs?.push(kv)
     }
   }
@@ -165,27 +168,31 @@ class RangeCollector {
       count,
       more: !request.countOnly && (this.#order?.hasMore ?? this.#hasMore),
       returned: this.#count,
-      framedBytes: this.#framedBytes,
       source: buffered === undefined ? this.#sourceInStore() : this.#sourceInMemory(buffered),
       buffered,
     })
   }
 
+  get #field(): KeyValueField {
+    return { field: this.#options.field ?? KEY_VALUES_FIELD, length: this.#framedBytes }
+  }
+
   /** The key-values keep their reservation until they are sent. */
-  #sourceInMemory(kvs: Uint8Array[]): KeyValueSource {
+  #sourceInMemory(kvs: Uint8Array[]): ChunkedResponse {
     const budget = this.#budget
     const overheadBytes = this.#order === undefined ? 0 : SORTED_OVERHEAD_BYTES
     budget.release(this.#reservedBytes - this.#bytes - kvs.length * overheadBytes)
     this.#options.cursor.close()
     const scheduler = budget.scheduler.forClient(this.#client)
-    return bufferedKeyValues(kvs, scheduler, (bytes, count) =>
+    return bufferedKeyValues(kvs, this.#field, scheduler, (bytes, count) =>
       budget.release(bytes + count * overheadBytes),
     )
   }
 
-  #sourceInStore(): KeyValueSource {
+  #sourceInStore(): ChunkedResponse {
     this.#options.cursor.rewind()
-    return storedKeyValues(this.#reader, this.#count, this.#budget.beginReading())
+    const kvs = { ...this.#field, count: this.#count }
+    return storedKeyValues(this.#reader, kvs, this.#budget.beginReading())
   }
 
   #fail(failure: RpcFailure): void {

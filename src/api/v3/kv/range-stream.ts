@@ -1,9 +1,9 @@
+import { type Part, releaseParts } from '../../../base/bytes/buffer-pool.js'
 import type { ErrorCode } from '../../../base/errors.js'
 import { threshold } from '../../../base/fault-injection/buggify.js'
 import { revision } from '../../../base/ids.js'
-import type { RangeChunk, RangeCursor } from '../../../core/mvcc/range/range-cursor.js'
+import type { FieldsChunk, RangeCursor } from '../../../core/mvcc/range/range-cursor.js'
 import { checkRangeRequest, queryOf } from '../../../core/mvcc/range/range-request.js'
-import { asKeyValues } from '../../../core/mvcc/stored-key-value.js'
 import { outOfMemory } from '../../../net/grpc/call-failures.js'
 import type { RpcFailure, RpcMethod, StreamCall } from '../../../ports/rpc.js'
 import type { Encodable } from '../../../wire/codec.js'
@@ -12,8 +12,7 @@ import { checkPermission, clientOf, permissionSnapshot } from '../auth/permissio
 import { failureOf, linearizeRead, type ServiceContext, serverStream } from '../method.js'
 import { observedCall } from '../observed-call.js'
 import { CHUNK_KVS_MAX, ChunkReader } from './chunk-reader.js'
-import { lengthOf } from './chunked-message.js'
-import { fieldPrefix, rangeInParts } from './large-range.js'
+import { fieldPrefix, KEY_VALUES_FIELD, lengthOf } from './large-range.js'
 import { collectRange } from './range-collector.js'
 import { ValueSlot } from './value-slot.js'
 
@@ -98,12 +97,19 @@ function stream(context: ServiceContext, request: rpc.RangeRequest, call: Call):
   else sendInKeyOrder(context, request, call, cursor)
 }
 
-/** Sends a message that is not the last. Returns false for backpressure. */
-function sendPart(call: Call, kvs: readonly Uint8Array[]): boolean {
-  const rangeResponse = rpc.RangeResponse.create({ kvs: asKeyValues(kvs) })
-  const parts = rangeInParts(rangeResponse)
-  if (parts === undefined) return call.send({ rangeResponse })
-  return call.sendEncoded([fieldPrefix(RANGE_RESPONSE_FIELD, lengthOf(parts)), ...parts])
+/** Sends a RangeResponse that is encoded in parts. Returns false for backpressure. */
+const sendMessage = (call: Call, parts: readonly Part[]): boolean =>
+  call.sendEncoded([fieldPrefix(RANGE_RESPONSE_FIELD, lengthOf(parts)), ...parts])
+
+/** Sends the last key-values, with the other fields of the response. */
+function sendLast(
+  call: Call,
+  kvs: readonly Part[],
+  { header, more, count }: Omit<rpc.RangeResponse, 'kvs'>,
+): boolean {
+  const { RangeResponse } = rpc
+  const parts = [RangeResponse.encode({ header }), ...kvs, RangeResponse.encode({ more, count })]
+  return sendMessage(call, parts)
 }
 
 /** Reads the whole range first, as Range does. */
@@ -120,20 +126,20 @@ function sendSorted(
       return
     }
     const { source, more, count } = result
-    let left = result.returned
-    const onKeyValues = (kvs: readonly Uint8Array[] | RpcFailure): void => {
+    let leftBytes = source.length
+    const onKeyValues = (kvs: readonly Part[] | RpcFailure): void => {
       if ('status' in kvs || call.isCancelled || permissions.haveChanged()) {
         source.close()
         call.fail('status' in kvs ? kvs : failureOf('AUTH_OLD_REVISION'))
         return
       }
       context.responseBudget.sendSlots.onProgress()
-      left -= kvs.length
-      if (left === 0) {
+      leftBytes -= lengthOf(kvs)
+      if (leftBytes === 0) {
         const header = context.member.header(revision(cursor.revision))
-        call.send({ rangeResponse: { header, kvs: asKeyValues(kvs), more, count } })
+        sendLast(call, kvs, { header, more, count })
         call.end()
-      } else if (sendPart(call, kvs)) next()
+      } else if (sendMessage(call, kvs)) next()
       else call.onDrain(next)
     }
     const next = (): void => source.next(onKeyValues)
@@ -159,29 +165,30 @@ function sendInKeyOrder(
   }
   let returned = 0
   /** Key-values that may be the last ones, and then belong in the last message. */
-  let unsent: readonly Uint8Array[] = []
+  let unsent: readonly Part[] = []
   let isReading = false
   const next = (): void => {
     if (isReading) return
     isReading = true
     const kvsMax = returned === 0 ? threshold('range/first-kvs', FIRST_KVS) : CHUNK_KVS_MAX
-    slot.acquire(client, () => reader.next(onChunk, kvsMax))
+    slot.acquire(client, () => reader.nextFields({ field: KEY_VALUES_FIELD, kvsMax }, onChunk))
   }
-  const onChunk = (chunk: RangeChunk | RpcFailure): void => {
+  const onChunk = (chunk: FieldsChunk | RpcFailure): void => {
     isReading = false
     if ('status' in chunk || call.isCancelled || permissions.haveChanged()) {
       close()
+      if ('parts' in chunk) releaseParts(chunk.parts)
       call.fail('status' in chunk ? chunk : failureOf('AUTH_OLD_REVISION'))
       return
     }
     responseBudget.onProgress()
-    returned += chunk.kvs.length
-    const parts = [unsent, chunk.kvs].filter((kvs) => kvs.length > 0)
-    unsent = chunk.isFull ? [] : (parts.pop() ?? [])
+    returned += chunk.returned
+    const messages = [unsent, chunk.parts].filter((kvs) => lengthOf(kvs) > 0)
+    unsent = chunk.isFull ? [] : (messages.pop() ?? [])
     let canSendMore = true
-    for (const kvs of parts) canSendMore = sendPart(call, kvs)
+    for (const kvs of messages) canSendMore = sendMessage(call, kvs)
     // As in etcd, a stream does not block compaction. It fails if its revision is compacted.
-    if (parts.length > 0) cursor.hold.release()
+    if (messages.length > 0) cursor.hold.release()
     if (chunk.isEnd) end()
     else if (canSendMore) next()
     else {
@@ -198,8 +205,8 @@ function sendInKeyOrder(
       slot.release()
       call.end()
     }
-    const rangeResponse = { header, kvs: asKeyValues(unsent), more, count }
-    if (!call.send({ rangeResponse }) && slot.maybeKeep(call)) call.onDrain(finish)
+    const canSendMore = sendLast(call, unsent, { header, more, count })
+    if (!canSendMore && slot.maybeKeep(call)) call.onDrain(finish)
     else finish()
   }
   call.onCancel(close)

@@ -2,9 +2,10 @@
  * Serves range requests. Small ranges are read at once. Large ones are read in chunks, with other
  * requests served in between, and sent with backpressure.
  */
+
 import { threshold } from '../../../base/fault-injection/buggify.js'
 import { revision } from '../../../base/ids.js'
-import type { RangeCursor } from '../../../core/mvcc/range/range-cursor.js'
+import { framedBytes } from '../../../core/mvcc/range/key-value-fields.js'
 import type { KeysPage, RangeOutcome, ReadFailure } from '../../../core/mvcc/range/range-query.js'
 import {
   evaluationOf,
@@ -18,7 +19,8 @@ import { checkPermission, clientOf, permissionSnapshot } from '../auth/permissio
 import { failureOf, type ServiceContext } from '../method.js'
 import { ChunkedMessage, rangeSegments } from './chunked-message.js'
 import { bufferedKeyValues } from './key-value-sources.js'
-import { CHUNKED_BYTES_MIN, framedBytes } from './large-range.js'
+import { CHUNKED_BYTES_MIN, KEY_VALUES_FIELD } from './large-range.js'
+import { measureRange } from './measured-range.js'
 import type { RangeCall } from './range-call.js'
 import { collectRange } from './range-collector.js'
 
@@ -99,21 +101,26 @@ function readRange(context: ServiceContext, range: RangeCall): void {
     }
     return
   }
-  const cursor = store.openRange(query)
-  if ('kind' in cursor) failRange(context, range, failureOf(cursor.code))
-  else readInChunks(context, range, cursor)
+  readInChunks(context, range)
 }
 
-function readInChunks(context: ServiceContext, range: RangeCall, cursor: RangeCursor): void {
+function readInChunks(context: ServiceContext, range: RangeCall): void {
   const { member } = context
   const { request, query, call, startedMs } = range
+  const isMeasured = isInKeyOrder(request) && !request.keysOnly && !request.countOnly
+  const cursor = member.store.openRange(isMeasured ? { ...query, limit: request.limit } : query)
+  if ('kind' in cursor) {
+    failRange(context, range, failureOf(cursor.code))
+    return
+  }
   const permissions = permissionSnapshot(member)
-  collectRange({ context, call, request, cursor }, (result) => {
+  const read = isMeasured ? measureRange : collectRange
+  read({ context, call, request, cursor }, (result) => {
     if ('status' in result) {
       if (!call.isCancelled) failRange(context, range, result)
       return
     }
-    const { count, more, returned, framedBytes, source, buffered } = result
+    const { count, more, returned, source, buffered } = result
     if (permissions.haveChanged()) {
       source.close()
       failRange(context, range, failureOf('AUTH_OLD_REVISION'))
@@ -122,19 +129,19 @@ function readInChunks(context: ServiceContext, range: RangeCall, cursor: RangeCu
     const header = member.header(revision(cursor.revision))
     if (
       buffered !== undefined &&
-      framedBytes < threshold('range/chunked-bytes', CHUNKED_BYTES_MIN)
+      source.length < threshold('range/chunked-bytes', CHUNKED_BYTES_MIN)
     ) {
       const kvs = asKeyValues(buffered.slice())
       source.close()
       call.reply({ header, kvs, more, count })
     } else {
       cursor.hold.onClientProgress()
-      call.reply(chunkedRange(context, call, { header, more, count }, result))
+      call.reply(chunkedRange(context, call, { header, more, count }, source))
     }
     member.rangeServed(request, query, startedMs, {
       reply: { header: undefined, kvs: [], more, count },
       revision: cursor.revision,
-      sent: { count: returned, framedBytes },
+      sent: { count: returned, framedBytes: source.length },
     })
   })
 }
@@ -197,8 +204,9 @@ function replyRange(
   const kvs = [...(reply.kvs as readonly unknown[] as readonly Uint8Array[])]
   responseBudget.reserve(bytes)
   const scheduler = responseBudget.scheduler.forClient(clientOf(context, call))
-  const source = bufferedKeyValues(kvs, scheduler, (taken) => responseBudget.release(taken))
-  const framed = kvs.reduce((sum, kv) => sum + framedBytes(kv), 0)
-  const rest = { header, more: reply.more, count: reply.count }
-  call.reply(chunkedRange(context, call, rest, { source, framedBytes: framed }))
+  const length = kvs.reduce((sum, kv) => sum + framedBytes(kv.length), 0)
+  const source = bufferedKeyValues(kvs, { field: KEY_VALUES_FIELD, length }, scheduler, (taken) =>
+    responseBudget.release(taken),
+  )
+  call.reply(chunkedRange(context, call, { header, more: reply.more, count: reply.count }, source))
 }

@@ -28,7 +28,7 @@ interface ResponseTiming {
 
 /**
  * The share of the member's memory budget in which the large responses of all clients are buffered.
- * A response that exceeds it is not rejected: it is read a second time while it is sent.
+ * A response that exceeds it is not rejected: it is read while it is sent.
  */
 export class ResponseMemoryBudget {
   readonly bytesMax: number
@@ -101,6 +101,13 @@ export class ResponseMemoryBudget {
     this.#bytes += bytes
     this.#memory.reserve('responses', bytes)
     this.reportChurn(bytes)
+  }
+
+  /** Reserves the bytes only if they leave the budget not scarce. */
+  tryReserve(bytes: number): boolean {
+    const fits = this.#bytes + bytes <= this.bytesMax && this.#memory.fits('responses', bytes)
+    if (fits) this.reserve(bytes)
+    return fits
   }
 
   release(bytes: number): void {

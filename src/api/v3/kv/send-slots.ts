@@ -27,6 +27,8 @@ export class SendSlots {
   #freeCount: number
   #waitingCount = 0
   #hasProgressed = false
+  /** Responses that wait for their next chunk, and not for their client. */
+  #producingCount = 0
   /** Cancels the timer that runs while responses wait. */
   #cancelTimer: (() => void) | undefined
   /** The event loop on which responses are sent. */
@@ -76,6 +78,15 @@ export class SendSlots {
     this.#hasProgressed = true
   }
 
+  /** Counts as progress until the result is called, once: a slow disk is not a stalled client. */
+  beginChunk(): () => void {
+    this.#producingCount++
+    return () => {
+      this.#producingCount--
+      this.onProgress()
+    }
+  }
+
   #grant(own: ClientSlots): void {
     for (const waiter of own.waiting) {
       if (own.takenCount >= this.#freeCount) return
@@ -106,7 +117,7 @@ export class SendSlots {
       this.#hasProgressed = false
       this.#cancelTimer = this.loop.later(STALL_MS, () => {
         this.#cancelTimer = undefined
-        if (!this.#hasProgressed) this.#rejectAll()
+        if (!this.#hasProgressed && this.#producingCount === 0) this.#rejectAll()
         this.#watchForStall()
       })
     }

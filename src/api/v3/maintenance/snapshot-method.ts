@@ -1,5 +1,5 @@
 import { createHash } from 'node:crypto'
-import { acquireBuffer } from '../../../base/bytes/buffer-pool.js'
+import { acquirePart, bytesOf } from '../../../base/bytes/buffer-pool.js'
 import type { ErrorCode } from '../../../base/errors.js'
 import { failureText } from '../../../base/failure-text.js'
 import { humanSize } from '../../../base/format/human-size.js'
@@ -97,9 +97,9 @@ async function sendFile(
         return false
       }
       // A copy into a pooled buffer costs less than new memory for each part.
-      const blob = acquireBuffer(Math.min(BLOB_BYTES, part.length - at))
-      blob.set(part.subarray(at, at + BLOB_BYTES))
-      hash.update(blob)
+      const blob = acquirePart(Math.min(BLOB_BYTES, part.length - at))
+      bytesOf(blob).set(part.subarray(at, at + BLOB_BYTES))
+      hash.update(bytesOf(blob))
       remainingBytes -= blob.length
       const canSendMore = call.sendEncoded([blobPrefix(remainingBytes, version, blob.length), blob])
       if (!canSendMore && !call.isCancelled) await drained()

@@ -29,6 +29,11 @@ export class CompactionHold {
     if (this.#pin !== undefined) this.#pin.client = client
   }
 
+  /** Calls `tryFinish` while a compaction waits. The hold is not revoked if it returns true. */
+  onBlocking(tryFinish: () => boolean): void {
+    if (this.#pin !== undefined) this.#pin.tryFinish = tryFinish
+  }
+
   /** Unblocks compaction. Reads can continue until the revision is compacted. Idempotent. */
   release(): void {
     if (this.#pin !== undefined) this.#state.unpin(this.#pin)

@@ -1,9 +1,12 @@
+import type { Part } from '../../../base/bytes/buffer-pool.js'
 import { threshold } from '../../../base/fault-injection/buggify.js'
 import { invariant } from '../../../base/invariant.js'
+import type { OpenHold } from '../rows.js'
 import { STORE_CLOSED } from '../store-closed.js'
 import type { StoreState } from '../store-state.js'
 import { withoutValue } from '../stored-key-value.js'
 import { CompactionHold } from './compaction-hold.js'
+import { measureFields, readFields } from './key-value-fields.js'
 import { encodeKeysOnly } from './keys-only.js'
 import { filterKeyValues, type RangeOptions } from './range-order.js'
 import {
@@ -29,6 +32,17 @@ export interface RangeChunk {
   readonly isEnd: boolean
 }
 
+/** A chunk that is ready to be sent. Its receiver owns the parts. */
+export interface FieldsChunk extends Omit<RangeChunk, 'kvs'> {
+  /** The key-values as a repeated field of a response. */
+  readonly parts: readonly Part[]
+  /** Number of key-values. */
+  readonly returned: number
+}
+
+/** The size of a chunk as a repeated field, and the number of its key-values. */
+type ChunkSize = Readonly<{ bytes: number; returned: number; isEnd: boolean }>
+
 /** Reads a range in chunks as of one position, regardless of concurrent writes. Must be closed. */
 export class RangeCursor {
   readonly #state: StoreState
@@ -47,7 +61,8 @@ export class RangeCursor {
   #returned = 0
   #count = 0
   /** Whether the count is known in advance. Otherwise every key of the range is visited. */
-  readonly #isCounted: boolean
+  #isCounted: boolean
+  #openHold: OpenHold | undefined
   #isEnd = false
   #isClosed = false
 
@@ -84,6 +99,21 @@ export class RangeCursor {
     return this.#isClosed
   }
 
+  /** Whether the key-values are the stored rows as they are: with values, and not selected. */
+  get hasWholeRows(): boolean {
+    return !this.#isKeysOnly && this.#selection === undefined
+  }
+
+  /**
+   * Calls `tryFinish` when a compaction waits for this cursor, or the backend begins to close. If
+   * it returns true, both wait until the cursor is closed, so its reader must no longer wait for a
+   * client. The cursor must have its own hold, and the backend must be open.
+   */
+  onBlocking(tryFinish: () => boolean): void {
+    this.hold.onBlocking(tryFinish)
+    this.#openHold = this.#state.rows.holdOpen?.(tryFinish)
+  }
+
   /**
    * Applies the direction and the revision filters of a request that is sorted by key. The query's
    * limit and the count ignore the filters.
@@ -95,19 +125,17 @@ export class RangeCursor {
 
   /**
    * Reads up to `kvsMax` more key-values. Together they have at most `bytesMax`, unless a single
-   * one is larger. `done` is never called synchronously. One call at a time. An open cursor does
-   * not keep the backend open, since a slow client would block the installation of a snapshot, and
-   * its hold may have been revoked: any call may fail.
+   * one is larger. `done` is never called synchronously. One call at a time. Any call may fail: a
+   * slow client must not block a compaction or the installation of a snapshot; see `onBlocking`.
    */
   next(
     kvsMax: number,
     done: (chunk: RangeChunk | ReadFailure) => void,
     bytesMax = Number.POSITIVE_INFINITY,
   ): void {
-    invariant(!this.#isClosed, 'a closed range cursor is not read')
     const { index, rows } = this.#state
-    if (rows.isClosed || !this.hold.isReadable) {
-      const failure = rows.isClosed ? STORE_CLOSED : COMPACTED
+    const failure = this.#checkReadable()
+    if (failure !== undefined) {
       rows.defer(() => done(failure))
       return
     }
@@ -132,12 +160,43 @@ export class RangeCursor {
     })
   }
 
+  /**
+   * Like `next`, for a cursor that `hasWholeRows`: reads them into one part, as field number
+   * `field`. `done` may be called synchronously.
+   */
+  nextFields(
+    { field, kvsMax, bytesMax }: Readonly<{ field: number; kvsMax: number; bytesMax: number }>,
+    done: (chunk: FieldsChunk | ReadFailure) => void,
+  ): void {
+    const found = this.#nextRows(kvsMax, bytesMax)
+    if ('code' in found) {
+      done(found)
+      return
+    }
+    const { links, isFull } = found
+    const isEnd = this.#isEnd
+    readFields(this.#state, links, field, (part) => {
+      invariant(part !== undefined || !this.hold.isReadable, 'a revision in the index has a row')
+      done(
+        part === undefined ? COMPACTED : { parts: [part], returned: links.length, isFull, isEnd },
+      )
+    })
+  }
+
+  /** Skips the next keys of a cursor that `hasWholeRows`, and returns their size. Reads no row. */
+  measure(): ChunkSize | ReadFailure {
+    const found = this.#nextRows(Number.POSITIVE_INFINITY, Number.POSITIVE_INFINITY)
+    if ('code' in found) return found
+    const { links } = found
+    return { bytes: measureFields(this.#state, links), returned: links.length, isEnd: this.#isEnd }
+  }
+
   /** Restarts at the first key, to read the same key-values again. Allowed only at the end. */
   rewind(): void {
     invariant(this.#isEnd, 'a range is read to its end before it is read again')
     this.#nextKey = undefined
     this.#returned = 0
-    if (!this.#isCounted) this.#count = 0
+    this.#isCounted = true
     this.#isEnd = false
   }
 
@@ -145,6 +204,24 @@ export class RangeCursor {
   close(): void {
     this.#isClosed = true
     if (this.#ownsHold) this.hold.release()
+    this.#openHold?.release()
+  }
+
+  #checkReadable(): ReadFailure | undefined {
+    invariant(!this.#isClosed, 'a closed range cursor is not read')
+    if (this.#state.rows.isClosed === true && this.#openHold?.isHeld() !== true) return STORE_CLOSED
+    return this.hold.isReadable ? undefined : COMPACTED
+  }
+
+  #nextRows(
+    kvsMax: number,
+    bytesMax: number,
+  ): Readonly<{ links: readonly number[]; isFull: boolean }> | ReadFailure {
+    invariant(this.hasWholeRows, 'only whole rows are measured or read into a response')
+    const failure = this.#checkReadable()
+    if (failure !== undefined) return failure
+    const links: number[] = []
+    return { isFull: !this.#isEnd && this.#collect(kvsMax, bytesMax, [], links), links }
   }
 
   /** Returns whether it stopped at a key-value that belongs to the next chunk. */

@@ -1,3 +1,4 @@
+import type { Part } from '../../../base/bytes/buffer-pool.js'
 import { ownedBytes } from '../../../base/bytes/owned-bytes.js'
 import type { MemoryBudget } from '../../../base/scheduling/memory-budget.js'
 
@@ -14,7 +15,7 @@ const LARGE_BUDGET_SHARE = 1 / 32
 export class QueuedOutput {
   readonly #budget: MemoryBudget
   /** How many queues hold each part. One watch event can be queued for thousands of streams. */
-  readonly #holders = new Map<Uint8Array, number>()
+  readonly #holders = new Map<Part, number>()
   /** The copies that `own` has made, which the streams share like the originals. */
   readonly #copies = new WeakMap<Uint8Array, Uint8Array>()
 
@@ -32,11 +33,11 @@ export class QueuedOutput {
     return this.isExhausted || budget.bytesOf('output') > budget.bytesMax * LARGE_BUDGET_SHARE
   }
 
-  hold(part: Uint8Array): void {
+  hold(part: Part): void {
     this.#budget.reserve('output', this.#count(part, 1))
   }
 
-  release(part: Uint8Array): void {
+  release(part: Part): void {
     this.#budget.release('output', this.#count(part, -1))
   }
 
@@ -60,7 +61,7 @@ export class QueuedOutput {
   }
 
   /** Changes the number of holders, and returns the bytes that this adds or frees. */
-  #count(part: Uint8Array, by: 1 | -1): number {
+  #count(part: Part, by: 1 | -1): number {
     const { length } = part
     if (length < SHARED_BYTES_MIN) return PART_OVERHEAD_BYTES + length
     const before = this.#holders.get(part) ?? 0

@@ -1,6 +1,6 @@
 import { Socket } from 'node:net'
 import type { Duplex } from 'node:stream'
-import { releaseBuffers } from '../../../base/bytes/buffer-pool.js'
+import { type Part, POOLED_BYTES_MAX, PooledBuffer } from '../../../base/bytes/buffer-pool.js'
 import { Writer } from '../../../wire/writer.js'
 import {
   FLAG,
@@ -21,6 +21,12 @@ const OUTPUT_BUFFER_BYTES = 16_384
 const POOLED_BUFFERS_MAX = 512
 /** This much buffered output is flushed early, so that the socket can apply backpressure. */
 const FLUSH_BYTES = 65_536
+/** A block is flushed once it has less space than this, which covers a frame and its header. */
+const BLOCK_SPARE_BYTES = 20 * 1024
+/** Size of a block while output takes much memory, because a stalled socket keeps its block. */
+const SMALL_BLOCK_BYTES = POOLED_BYTES_MAX / 4
+/** DATA that other streams may send before a large response gets its next write. */
+const OVERTAKING_BYTES_MAX = 256 * 1024
 /** Payloads of at least this size are written to the socket without being copied. */
 const REFERENCED_BYTES_MIN = 4096
 
@@ -29,6 +35,10 @@ const TABLE_SIZE_0 = 0x20
 
 const NOTHING = new Uint8Array(0)
 const pool: Uint8Array[] = []
+
+function recycle(buffer: Uint8Array): void {
+  if (buffer.length === OUTPUT_BUFFER_BYTES && pool.length < POOLED_BUFFERS_MAX) pool.push(buffer)
+}
 
 /** Frees the pooled output buffers. They are reallocated on demand. */
 export function releaseOutputBuffers(): void {
@@ -58,6 +68,8 @@ export interface SenderOptions {
 
 /** A stream with queued DATA. */
 interface WaitingStream {
+  /** Whether it sends a large response, which yields to other streams. */
+  readonly isBulk: boolean
   /** Sends at most `bytesMax` bytes. Returns whether more can be sent now. */
   sendQueued(bytesMax: number): boolean
 }
@@ -93,12 +105,18 @@ export class Sender implements Flushable {
   readonly #options: SenderOptions
   /** Streams with queued DATA and an open stream window, in round-robin order. */
   readonly #waiting = new Set<WaitingStream>()
+  /** The same for large responses. Each one fills a whole write when it is next. */
+  readonly #bulk = new Set<WaitingStream>()
+  /** DATA that other streams have sent while a large response was waiting, bytes. */
+  #overtakingBytes = 0
   /** Output that precedes the bytes of `writer` from `#sealedTo` on. */
   #parts: Uint8Array[] | undefined
   #partBytes = 0
   #sealedTo = 0
-  /** Parts whose last bytes are in the buffered output. */
-  #endedParts: Uint8Array[] | undefined
+  /** The buffer of a large write, while `writer` uses it. The write then becomes its owner. */
+  #block: PooledBuffer | undefined
+  /** Blocks whose write has not completed. */
+  #lentCount = 0
   /**
    * Whether the socket is a plain net.Socket. Only such a socket reliably reports whether it still
    * references written bytes: TLS keeps them for a while, and other streams may pass them on and
@@ -185,8 +203,17 @@ export class Sender implements Flushable {
     }
   }
 
-  /** Appends payload bytes. Large ones are not copied, and must not be modified afterwards. */
-  payload(bytes: Uint8Array): void {
+  /**
+   * Appends a part from `start` to `end` as payload. A pooled part is copied, so it stays with the
+   * caller. Other large payloads are referenced, and must not be modified afterwards.
+   */
+  payload(part: Part, start: number, end: number): void {
+    if (part instanceof PooledBuffer) {
+      if (this.#block === undefined) this.#maybeBeginBlock()
+      this.writer.raw(part.bytes.subarray(start, end))
+      return
+    }
+    const bytes = end - start === part.length ? part : part.subarray(start, end)
     if (bytes.length < REFERENCED_BYTES_MIN) {
       this.writer.raw(bytes)
       return
@@ -197,14 +224,22 @@ export class Sender implements Flushable {
   }
 
   /**
-   * All of `part` has been passed to `payload`. If it is pooled, it is released once the kernel has
-   * it.
+   * Continues the output in a block, so that many frames leave in one contiguous write. That costs
+   * less than a header and a payload for each, and TLS does not have to join them.
    */
-  returnWhenSent(part: Uint8Array): void {
+  #maybeBeginBlock(): void {
+    const { writer } = this
+    const { socket } = this.#options
     // Other streams may complete a write while they still refer to its bytes.
-    if (!(this.#options.socket instanceof Socket)) return
-    this.#endedParts ??= []
-    this.#endedParts.push(part)
+    if (!(socket instanceof Socket)) return
+    // With a tiny window, a full socket would collect many blocks that are almost empty.
+    if (this.#lentCount > 0 && socket.writableLength > 0) return
+    const bytes = this.output?.isLarge === true ? SMALL_BLOCK_BYTES : POOLED_BYTES_MAX
+    if (writer.position > bytes - BLOCK_SPARE_BYTES) return
+    this.#block = new PooledBuffer(bytes)
+    this.#block.bytes.set(writer.view())
+    if (this.#parts === undefined) recycle(writer.buffer)
+    writer.buffer = this.#block.bytes
   }
 
   /** Appends a frame of one 32-bit number: RST_STREAM, WINDOW_UPDATE. */
@@ -232,25 +267,55 @@ export class Sender implements Flushable {
 
   /** Schedules a stream with queued DATA, to be sent when flow control and the socket allow. */
   schedule(stream: WaitingStream): void {
-    this.#waiting.add(stream)
+    this.#queueOf(stream).add(stream)
     if (this.isBlocked) this.#checkBacklog()
   }
 
   unschedule(stream: WaitingStream): void {
     this.#waiting.delete(stream)
+    if (stream.isBulk) this.#bulk.delete(stream)
+  }
+
+  #queueOf({ isBulk }: WaitingStream): Set<WaitingStream> {
+    return isBulk ? this.#bulk : this.#waiting
   }
 
   /**
    * Sends queued DATA round-robin, one frame per stream, as far as flow control and the socket
-   * allow. The next call continues with the next stream, so large responses do not delay watch
-   * events.
+   * allow. The next call continues with the next stream. Large responses come last, so they do not
+   * delay small ones and watch events, but they get at least every other block of output.
    */
   pump(): void {
-    for (const stream of this.#waiting) {
-      if (this.isBlocked || this.window <= 0) return
-      this.#waiting.delete(stream)
-      if (stream.sendQueued(FRAME_BYTES_MAX)) this.#waiting.add(stream)
+    while (!this.isBlocked && this.window > 0) {
+      const isBulkDue = this.#waiting.size === 0 || this.#overtakingBytes >= OVERTAKING_BYTES_MAX
+      if (isBulkDue && this.#bulk.size > 0) this.#sendBulk()
+      else if (this.#waiting.size > 0) this.#sendWaiting()
+      else return
     }
+  }
+
+  /** Sends one frame after another, until a large response is due. */
+  #sendWaiting(): void {
+    for (const stream of this.#waiting) {
+      const { window } = this
+      if (this.isBlocked || window <= 0) return
+      this.#waiting.delete(stream)
+      if (stream.sendQueued(FRAME_BYTES_MAX)) this.#queueOf(stream).add(stream)
+      this.#overtakingBytes = this.#bulk.size > 0 ? this.#overtakingBytes + window - this.window : 0
+      if (this.#overtakingBytes >= OVERTAKING_BYTES_MAX) return
+    }
+  }
+
+  /** Lets the next large response send until it or the connection has to wait. */
+  #sendBulk(): void {
+    const [stream] = this.#bulk
+    if (stream === undefined) return
+    this.#overtakingBytes = 0
+    this.#bulk.delete(stream)
+    let hasMore = true
+    while (hasMore && !this.isBlocked && this.window > 0)
+      hasMore = stream.sendQueued(FRAME_BYTES_MAX)
+    if (hasMore) this.#bulk.add(stream)
   }
 
   /** Whether a frame was begun since the last flush. */
@@ -265,7 +330,9 @@ export class Sender implements Flushable {
 
   /** Flushes if so much is buffered that the socket may have to apply backpressure. */
   flushIfLarge(): void {
-    if (this.pendingBytes >= FLUSH_BYTES) this.flush()
+    const bytesMin =
+      this.#block === undefined ? FLUSH_BYTES : this.#block.length - BLOCK_SPARE_BYTES
+    if (this.pendingBytes >= bytesMin) this.flush()
   }
 
   flush(): void {
@@ -279,17 +346,15 @@ export class Sender implements Flushable {
     const { socket } = this.#options
     if (socket.destroyed || !socket.writable) {
       this.#parts = undefined
-      this.#endedParts = undefined
       this.#release(true)
       return
     }
     const hadParts = this.#parts !== undefined
-    const ended = this.#endedParts
-    this.#endedParts = undefined
     // Writes complete in order, so the callback of the last one covers all earlier ones.
-    const onWritten = ended && ((): void => releaseBuffers(ended))
+    const onWritten = this.#lendBlock()
     if (hadParts) this.#writeParts(socket, onWritten)
-    else socket.write(this.#isPlainSocket ? writer.view() : Buffer.from(writer.view()), onWritten)
+    else if (this.#isPlainSocket || onWritten !== undefined) socket.write(writer.view(), onWritten)
+    else socket.write(Buffer.from(writer.view()))
     this.#release(this.#isPlainSocket ? socket.writableLength === 0 : !hadParts)
     this.traffic.bytesSent += pendingBytes
     this.#writeQuantum.onWritten(pendingBytes)
@@ -297,16 +362,32 @@ export class Sender implements Flushable {
     this.#checkBacklog()
   }
 
+  /** Passes the block, if any, to a write. Returns the write's callback, which releases it. */
+  #lendBlock(): (() => void) | undefined {
+    const block = this.#block
+    if (block === undefined) return undefined
+    this.#block = undefined
+    this.#lentCount++
+    this.output?.hold(block)
+    return () => {
+      this.#lentCount--
+      this.output?.release(block)
+      block.release()
+    }
+  }
+
   /**
    * While the socket is the bottleneck, input from the client only causes more output, so reading
-   * pauses when the backlog exceeds the limit. Queued DATA counts only once it takes much memory,
-   * so that small requests are served between large responses.
+   * pauses when the backlog exceeds the limit. Queued DATA and a block count only once output takes
+   * much memory, so that small requests are served between large responses.
    */
   #checkBacklog(): void {
     const { socket, owner, outputBacklogBytesMax, queuedBytesMax = 0 } = this.#options
     if (this.#isOverBacklog || !this.isBlocked) return
     const isLarge = this.output?.isLarge ?? this.queuedBytes > queuedBytesMax
-    if (socket.writableLength + (isLarge ? this.queuedBytes : 0) <= outputBacklogBytesMax) return
+    const blockBytes = this.#lentCount > 0 ? POOLED_BYTES_MAX : 0
+    const backlogBytes = socket.writableLength + (isLarge ? this.queuedBytes : -blockBytes)
+    if (backlogBytes <= outputBacklogBytesMax) return
     this.#isOverBacklog = true
     owner.onBacklog(true)
   }
@@ -344,10 +425,9 @@ export class Sender implements Flushable {
 
   /** Returns the buffer to the pool, unless the socket still references it. */
   #release(isFree: boolean): void {
-    const { buffer } = this.writer
-    if (isFree && buffer.length === OUTPUT_BUFFER_BYTES && pool.length < POOLED_BUFFERS_MAX) {
-      pool.push(buffer)
-    }
+    if (isFree) recycle(this.writer.buffer)
+    this.#block?.release()
+    this.#block = undefined
     this.writer.buffer = NOTHING
     this.writer.position = 0
     this.#sealedTo = 0

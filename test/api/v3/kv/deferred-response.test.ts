@@ -1,9 +1,11 @@
 // Goal: a response whose reads were deferred is byte for byte the response that reading at once gives, and its client
 // can neither exhaust memory nor block a compaction. Method: a member in memory with a small response budget. The
 // expected response comes from a second MVCC store that reads without any limit.
+
 import { afterEach, beforeEach, expect, test, vi } from 'vitest'
 import { messageText } from '../../../../src/api/gateway/json-response.js'
 import { ResponseMemoryBudget } from '../../../../src/api/v3/kv/response-memory-budget.js'
+import { type Part, unpooled } from '../../../../src/base/bytes/buffer-pool.js'
 import { errors } from '../../../../src/base/errors.js'
 import { revision } from '../../../../src/base/ids.js'
 import { MemoryBudget } from '../../../../src/base/scheduling/memory-budget.js'
@@ -103,7 +105,7 @@ const openChunks = (path: string, request: Uint8Array): Promise<ChunkedResponse>
     ),
   )
 
-const nextChunk = (chunks: ChunkedResponse): Promise<readonly Uint8Array[] | RpcFailure> =>
+const nextChunk = (chunks: ChunkedResponse): Promise<readonly Part[] | RpcFailure> =>
   new Promise((resolve) => chunks.next(resolve))
 
 /** Reads to the end, and closes the response. */
@@ -115,7 +117,7 @@ async function readAll(chunks: ChunkedResponse): Promise<Buffer | RpcFailure> {
       chunks.close()
       return 'status' in chunk ? chunk : Buffer.concat(parts)
     }
-    parts.push(...chunk)
+    parts.push(...chunk.map(unpooled))
   }
 }
 

@@ -1,12 +1,14 @@
 // Goal: RangeStream delivers the whole range in bounded chunks, also to a slow client. It neither
 // blocks a compaction nor continues in a compacted or replaced store. Method: call the handler with
 // a local store and a fake call.
+
 import { expect, test } from 'vitest'
 import { ClientVersionCounts } from '../../../../src/api/v3/client-version-counts.js'
 import { CHUNK_BYTES } from '../../../../src/api/v3/kv/chunk-reader.js'
 import { rangeStreamMethod } from '../../../../src/api/v3/kv/range-stream.js'
 import { ResponseMemoryBudget } from '../../../../src/api/v3/kv/response-memory-budget.js'
 import type { ServiceContext } from '../../../../src/api/v3/method.js'
+import { type Part, unpooled } from '../../../../src/base/bytes/buffer-pool.js'
 import { bytesFromLatin1 } from '../../../../src/base/bytes/latin1.js'
 import { revision } from '../../../../src/base/ids.js'
 import { MemoryBudget } from '../../../../src/base/scheduling/memory-budget.js'
@@ -32,10 +34,11 @@ class SlowCall {
   send(response: Parameters<typeof RangeStreamResponse.encode>[0]): boolean {
     return this.sendEncoded([RangeStreamResponse.encode(response)])
   }
-  sendEncoded(encoded: readonly Uint8Array[]): boolean {
-    const part = RangeStreamResponse.decode(Buffer.concat(encoded))
+  sendEncoded(parts: readonly Part[]): boolean {
+    const encoded = Buffer.concat(parts.map(unpooled))
+    const part = RangeStreamResponse.decode(encoded)
     this.parts.push(part)
-    this.queuedBytes += Buffer.concat(encoded).length
+    this.queuedBytes += encoded.length
     for (const { key } of part.rangeResponse?.kvs ?? []) this.keys.push(Buffer.from(key).toString())
     return false
   }

@@ -1,8 +1,11 @@
 // Goal: a response that exceeds the memory budget equals one that fits, and is read only as fast as
 // its client consumes it. Method: a member with a response budget of a few kilobytes, called
 // through gRPC and JSON.
+
 import { afterAll, beforeAll, expect, onTestFinished, test, vi } from 'vitest'
+import { lengthOf } from '../../../../src/api/v3/kv/large-range.js'
 import { ResponseMemoryBudget } from '../../../../src/api/v3/kv/response-memory-budget.js'
+import type { Part } from '../../../../src/base/bytes/buffer-pool.js'
 import { revision } from '../../../../src/base/ids.js'
 import { MemoryBudget } from '../../../../src/base/scheduling/memory-budget.js'
 import { STATUS } from '../../../../src/net/grpc/status.js'
@@ -175,7 +178,7 @@ test('a stalled response is not read ahead, and releases its memory when closed'
     ),
   )
   const parts = await new Promise((resolve) => pieces.next(resolve))
-  expect(Buffer.concat(parts as Uint8Array[]).length).toBeLessThan(pieces.length / 2)
+  expect(lengthOf(parts as Part[])).toBeLessThan(pieces.length / 2)
   let isSettled = false
   const settled = room.drain(60_000).then(() => {
     isSettled = true

@@ -1,6 +1,8 @@
 // Goal: the number of large responses sent at once is limited, no client takes all slots, and none
 // waits forever because of stalled clients. Method: the slots alone, with a fake clock.
+
 import { expect, onTestFinished, test, vi } from 'vitest'
+import { ChunkedMessage } from '../../../../src/api/v3/kv/chunked-message.js'
 import { SendSlots, STALL_MS } from '../../../../src/api/v3/kv/send-slots.js'
 
 function setup(count: number) {
@@ -42,4 +44,19 @@ test('waiting responses are rejected once no client reads any more', async () =>
   for (const release of releases) release()
   acquire('b2')
   expect([await since(), vi.getTimerCount()]).toEqual([['b2'], 0])
+})
+
+test('a response that waits for the disk does not count as stalled', async () => {
+  vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] })
+  onTestFinished(() => void vi.useRealTimers())
+  const { slots, acquire, since } = setup(1)
+  const unread = { length: 1, next: () => undefined, close: () => undefined }
+  const message = new ChunkedMessage([unread], { slots, client: 'a', header: undefined })
+  message.next(() => undefined)
+  const release = acquire('b1')
+  await since()
+  vi.advanceTimersByTime(3 * STALL_MS)
+  message.close()
+  expect(await since()).toEqual(['b1'])
+  release()
 })

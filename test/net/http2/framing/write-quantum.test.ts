@@ -36,10 +36,11 @@ function streaming(): { socket: Socket; sender: Sender } {
   sender.window = ALL_BYTES
   let left = ALL_BYTES
   sender.schedule({
+    isBulk: false,
     sendQueued(bytesMax) {
       const length = Math.min(left, bytesMax)
       sender.frame(0, 0, 1, length)
-      sender.payload(new Uint8Array(length))
+      sender.payload(new Uint8Array(length), 0, length)
       sender.flushIfLarge()
       left -= length
       return left > 0
