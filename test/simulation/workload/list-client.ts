@@ -141,14 +141,17 @@ export class ListClient {
   }
 
   #judge(list: List, { messages, failure, isChunked }: CallResult): string | undefined {
-    const { model, world } = this.#context
+    const { model, options, world } = this.#context
     const { node, method, ranges, applied } = list
     world.trace.event(node.place, method, messages.length, failure?.status ?? 0)
     if (failure !== undefined) {
       const isCompacted = failure.message === errors.COMPACTED.message
+      const isStopped = failure.message === errors.STOPPED.message
       if (isChunked && isCompacted) world.mark('chunked-read-compacted')
-      if (isChunked && failure.message === errors.STOPPED.message)
-        world.mark('chunked-read-stopped')
+      if (isChunked && isStopped) world.mark('chunked-read-stopped')
+      const fitsMemory = method === 'Range' && options.responseBytesMax === 0
+      if (fitsMemory && isChunked && (isCompacted || isStopped))
+        return `had begun and fits into memory, but failed: ${failure.message}`
       if (isCompacted && model.compacted < 1) return 'failed with COMPACTED before any compaction'
       return failure.status === STATUS.INTERNAL ? `failed: ${failure.message}` : undefined
     }

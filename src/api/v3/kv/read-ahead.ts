@@ -1,4 +1,5 @@
 import { type Part, unpooled } from '../../../base/bytes/buffer-pool.js'
+import { mark } from '../../../base/fault-injection/buggify.js'
 import type { ChunkedResponse, RpcFailure } from '../../../ports/rpc.js'
 import { lengthOf } from './large-range.js'
 import type { ResponseMemoryBudget } from './response-memory-budget.js'
@@ -31,9 +32,11 @@ export class ReadAhead implements ChunkedResponse {
   /** Starts to read ahead, if the whole rest fits the budget. Returns whether it has started. */
   tryStart(): boolean {
     if (this.#isStarted) return true
-    this.#isStarted = this.#budget.tryReserve(this.#leftBytes)
-    if (this.#isStarted) this.#read()
-    return this.#isStarted
+    if (!this.#budget.tryReserve(this.#leftBytes)) return false
+    mark('range/read-ahead')
+    this.#isStarted = true
+    this.#read()
+    return true
   }
 
   next(done: (chunk: Chunk) => void): void {
