@@ -5,6 +5,7 @@ import { existsSync } from 'node:fs'
 import { createInterface } from 'node:readline'
 import { Member } from './member.mjs'
 import { options } from './options.mjs'
+import { STALLED_LISTS, stalledListBytes } from './stalled-lists.mjs'
 
 /** The mean value size of the objects in load/workloads.go. */
 const OBJECT_BYTES = 13_700
@@ -15,6 +16,8 @@ export const valueBytesOf = (scenario) =>
   ({
     sizes: 4 * options.putMebibytes * 2 ** 20,
     list: 10_000_000,
+    'list-large': 42_000_000,
+    'list-stalled': 10_000_000,
     'list-latency': 10_000_000,
     store: 1.5 * options.objects * OBJECT_BYTES,
     scale: options.gigabytes * 1e9,
@@ -79,6 +82,14 @@ export class ScenarioRun {
       return
     }
     await this.#load(this.#scenario)
+    if (this.#scenario === 'list-stalled') {
+      const value = (await stalledListBytes(await this.#leader())) / 1e6
+      this.#report({
+        name: `memory for ${STALLED_LISTS} stalled lists of 10 MB`,
+        value,
+        unit: 'MB',
+      })
+    }
     if (!this.#scenario.startsWith('list')) await this.#restart()
   }
 

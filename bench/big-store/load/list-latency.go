@@ -1,7 +1,6 @@
 package main
 
 import (
-	"fmt"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -11,9 +10,6 @@ import (
 )
 
 const (
-	listedValues     = 200
-	listedValueBytes = 50_000
-	concurrentLists  = 10
 	// Each kind of small request is sent this many times, once per interval.
 	smallRequests        = 1000
 	smallRequestInterval = 10 * time.Millisecond
@@ -42,9 +38,7 @@ func reportLatencies(name string, sorted []time.Duration) {
 // measureLatencyDuringLists sends small requests on the connection that carries large lists. It
 // also reports the duration of a list, because a server could lower the latency by delaying lists.
 func measureLatencyDuringLists(client *v3.Client) {
-	concurrently(callers, listedValues, func(index int) {
-		must(client.Put(ctx, fmt.Sprint("/list/", index), randomValue(listedValueBytes)))
-	})
+	fillLargeList(client)
 	put := func() { must(client.Put(ctx, "/leader", "me")) }
 	get := func() { expectCount("keys", len(must(client.Get(ctx, "/leader")).Kvs), 1) }
 	list := func() { listWhole(client, "/list/", listedValues) }

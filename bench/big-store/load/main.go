@@ -28,6 +28,8 @@ var (
 var workloads = map[string]func(*v3.Client){
 	"sizes":         putSizes,
 	"list":          listSmallValues,
+	"list-large":    listLargeValues,
+	"list-stalled":  fillLargeList,
 	"list-latency":  measureLatencyDuringLists,
 	"store":         storeLifecycle,
 	"scale-fill":    fillWithHistory,
