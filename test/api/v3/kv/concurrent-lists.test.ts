@@ -30,7 +30,7 @@ const KEYS = 60
 const VALUE_BYTES = [0, 900, 3950, 4100, 8000, 16_380, 32_740, 50_000, 70_650, 141_300]
 const HUGE_VALUE_BYTES = 290_000
 /** Each client continues until this many of its lists have succeeded. */
-const LISTS_PER_CLIENT = 4
+const LISTS_PER_CLIENT = 2
 const PREFIX_BYTES = 5
 
 const random = createRandom(testSeed())
@@ -144,7 +144,7 @@ async function grpcClient(listed: ListedStore, kind: 'TCP' | 'TLS' | 'thread'): 
     const settings = { initialWindowSize: pick(random, [65_535, 1 << 20, 1 << 24]) }
     const createConnection = () => unsteady(socket)
     const session = http2.connect('http://localhost', { createConnection, settings })
-    session.on('error', () => undefined).on('connect', () => session.setLocalWindowSize(1 << 24))
+    session.on('error', listed.onError).on('connect', () => session.setLocalWindowSize(1 << 24))
     const reset = (): void => {
       socket.destroy()
       session.destroy()
@@ -248,18 +248,20 @@ test('concurrent lists have the right bytes amid cancellations and changes', asy
     () => listed.replaceBackend(),
   ]
   let changeCount = 0
+  let isOver = false
   const clients = [plain, plain, plain, plain, secure, secure, secure, ...others]
   const listing = Promise.all(
     clients.map(async (client) => {
       for (let count = 0; count < LISTS_PER_CLIENT || changeCount < 2 * changes.length; ) {
+        if (isOver) return
         await pause(30)
         const ending = await client(listed.list(pick(random, [0, 0, 0, 12, 45, KEYS])))
+        expect(listed.failures).toEqual([])
         expect(endings).toContain(ending)
         if (ending === '') count++
       }
     }),
   )
-  let isOver = false
   const change = async (): Promise<void> => {
     while (!isOver) {
       for (let left = 8; left > 0; left--) await pause(20).then(() => put(random(KEYS)))
