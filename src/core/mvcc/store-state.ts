@@ -18,7 +18,7 @@ export interface Pin {
    * since the last `revokePins`, or is waiting for the member.
    */
   client: 'active' | 'idle' | 'waiting' | undefined
-  /** Called while a compaction waits. True if the reader finishes without waiting for its client. */
+  /** Called while a compaction waits. True if the reader no longer waits for its client. */
   tryFinish?: () => boolean
 }
 

@@ -54,7 +54,7 @@ export class ReadGate {
     return hold
   }
 
-  /** From now on, no hold delays closing: a failed read is not called back, so it never finishes. */
+  /** From now on no hold delays closing, because the reader of a failed read never finishes. */
   onFailure(): void {
     this.#hasFailed = true
     if (this.#isClosed) this.close()

@@ -6,7 +6,7 @@ import { RangeResponse, type ResponseHeader } from '../../../wire/rpc.js'
 import { lengthOf } from './large-range.js'
 import type { SendSlots } from './send-slots.js'
 
-/** A consecutive part of a message: encoded, or key-values that are produced while they are sent. */
+/** A consecutive part of a message: encoded, or key-values that are read as they are sent. */
 export type Segment = Uint8Array | ChunkedResponse
 
 interface ChunkedMessageOptions {

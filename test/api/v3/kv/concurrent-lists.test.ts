@@ -102,7 +102,7 @@ function checkStream({ response }: List, { messages, ending }: Received): string
   for (const message of ending === 'cancelled' ? messages.slice(0, -1) : messages) {
     const to = from + (RangeStreamResponse.decode(message).rangeResponse?.kvs.length ?? 0)
     const rest = to === response.kvs.length ? response : {}
-    const rangeResponse = { ...rest, kvs: response.kvs.slice(from, to) }
+    const rangeResponse = RangeResponse.create({ ...rest, kvs: response.kvs.slice(from, to) })
     expect(Buffer.compare(message, RangeStreamResponse.encode({ rangeResponse }))).toBe(0)
     from = to
   }

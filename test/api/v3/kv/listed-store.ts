@@ -27,7 +27,7 @@ import { OPEN_ACCESS } from '../open-access.js'
 
 overwriteReleasedBuffers()
 
-const HEADER = ResponseHeader.create({ clusterId: 1n, memberId: 2n, revision: 3, raftTerm: 4 })
+const HEADER = ResponseHeader.create({ revision: revision(3) })
 
 interface Opened {
   readonly backend: Backend
