@@ -125,6 +125,15 @@ test('small responses overtake a large one, but leave it half of the connection'
   expect(ids.findLastIndex((id) => id !== 1)).toBeLessThan(512 + 32)
 })
 
+test('large responses alternate by frame, so that none looks stalled on a slow link', async () => {
+  const { sender, streamOf, receiveAll } = await openStream(false)
+  sender.window = 0
+  for (const id of [1, 3]) streamOf(id).sendParts([pooled(PART_BYTES)])
+  sender.window = WINDOW_BYTES
+  sender.pump()
+  expect(framesOf(await receiveAll()).map(({ id }) => id)).toEqual([1, 3, 1, 3, 1, 3, 1, 3])
+})
+
 test('a full socket with a tiny window does not get a large buffer for each frame', async () => {
   const { socket, sender, stream } = await openStream(false)
   // Like a full socket, a corked one keeps what is written.

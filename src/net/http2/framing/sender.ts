@@ -25,7 +25,7 @@ const FLUSH_BYTES = 65_536
 const BLOCK_SPARE_BYTES = 20 * 1024
 /** Size of a block while output takes much memory, because a stalled socket keeps its block. */
 const SMALL_BLOCK_BYTES = POOLED_BYTES_MAX / 4
-/** DATA that other streams may send before a large response gets its next write. */
+/** How much more DATA other streams may send than the large responses that wait meanwhile. */
 const OVERTAKING_BYTES_MAX = 256 * 1024
 /** Payloads of at least this size are written to the socket without being copied. */
 const REFERENCED_BYTES_MIN = 4096
@@ -105,9 +105,9 @@ export class Sender implements Flushable {
   readonly #options: SenderOptions
   /** Streams with queued DATA and an open stream window, in round-robin order. */
   readonly #waiting = new Set<WaitingStream>()
-  /** The same for large responses. Each one fills a whole write when it is next. */
+  /** The same for large responses. */
   readonly #bulk = new Set<WaitingStream>()
-  /** DATA that other streams have sent while a large response was waiting, bytes. */
+  /** The current lead of `#waiting` over `#bulk`, bytes. */
   #overtakingBytes = 0
   /** Output that precedes the bytes of `writer` from `#sealedTo` on. */
   #parts: Uint8Array[] | undefined
@@ -283,39 +283,22 @@ export class Sender implements Flushable {
   /**
    * Sends queued DATA round-robin, one frame per stream, as far as flow control and the socket
    * allow. The next call continues with the next stream. Large responses come last, so they do not
-   * delay small ones and watch events, but they get at least every other block of output.
+   * delay small ones and watch events, but they keep half of a busy connection.
    */
   pump(): void {
+    // Each stream is deleted when it is visited, so all others are ahead of these iterators.
+    const [waiting, bulk] = [this.#waiting.values(), this.#bulk.values()]
     while (!this.isBlocked && this.window > 0) {
       const isBulkDue = this.#waiting.size === 0 || this.#overtakingBytes >= OVERTAKING_BYTES_MAX
-      if (isBulkDue && this.#bulk.size > 0) this.#sendBulk()
-      else if (this.#waiting.size > 0) this.#sendWaiting()
-      else return
-    }
-  }
-
-  /** Sends one frame after another, until a large response is due. */
-  #sendWaiting(): void {
-    for (const stream of this.#waiting) {
+      const isBulk = isBulkDue && this.#bulk.size > 0
+      const stream = (isBulk ? bulk : waiting).next().value
+      if (stream === undefined) return
       const { window } = this
-      if (this.isBlocked || window <= 0) return
-      this.#waiting.delete(stream)
+      this.unschedule(stream)
       if (stream.sendQueued(FRAME_BYTES_MAX)) this.#queueOf(stream).add(stream)
-      this.#overtakingBytes = this.#bulk.size > 0 ? this.#overtakingBytes + window - this.window : 0
-      if (this.#overtakingBytes >= OVERTAKING_BYTES_MAX) return
+      const lead = this.#overtakingBytes + (isBulk ? this.window - window : window - this.window)
+      this.#overtakingBytes = this.#bulk.size === 0 ? 0 : Math.max(0, lead)
     }
-  }
-
-  /** Lets the next large response send until it or the connection has to wait. */
-  #sendBulk(): void {
-    const [stream] = this.#bulk
-    if (stream === undefined) return
-    this.#overtakingBytes = 0
-    this.#bulk.delete(stream)
-    let hasMore = true
-    while (hasMore && !this.isBlocked && this.window > 0)
-      hasMore = stream.sendQueued(FRAME_BYTES_MAX)
-    if (hasMore) this.#bulk.add(stream)
   }
 
   /** Whether a frame was begun since the last flush. */

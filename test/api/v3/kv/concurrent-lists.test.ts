@@ -13,6 +13,7 @@ import { expect, onTestFinished, test } from 'vitest'
 import { Gateway } from '../../../../src/api/gateway/json-gateway.js'
 import { messageText } from '../../../../src/api/gateway/json-response.js'
 import { errors } from '../../../../src/base/errors.js'
+import { MemoryBudget } from '../../../../src/base/scheduling/memory-budget.js'
 import { GrpcServer } from '../../../../src/net/grpc/server.js'
 import type { RpcMethod } from '../../../../src/ports/rpc.js'
 import { CallDispatcher } from '../../../../src/server/workers/call-dispatcher.js'
@@ -34,6 +35,9 @@ const LISTS_PER_CLIENT = 2
 const PREFIX_BYTES = 5
 
 const random = createRandom(testSeed())
+/** Sometimes output takes so much of it that the sender uses smaller blocks. */
+const budget = new MemoryBudget(100_000_000)
+const memory = { budget, elementsMax: 100, reservesRequest: () => false }
 /** A pre-shared key, so that TLS needs no certificate. */
 const psk = Buffer.alloc(32, 1)
 const ciphers = 'PSK+HIGH'
@@ -128,7 +132,7 @@ function relayed({ methods, onError }: ListedStore): readonly RpcMethod[] {
 async function grpcClient(listed: ListedStore, kind: 'TCP' | 'TLS' | 'thread'): Promise<Client> {
   const isTls = kind === 'TLS'
   const methods = kind === 'thread' ? relayed(listed) : listed.methods
-  const grpc = new GrpcServer({ methods, onError: listed.onError })
+  const grpc = new GrpcServer({ methods, memory, onError: listed.onError })
   onTestFinished(() => grpc.close())
   const address = await listen(
     isTls
@@ -273,5 +277,6 @@ test('concurrent lists have the right bytes amid cancellations and changes', asy
   }
   await Promise.all([listing.finally(stop), change()])
   await worksUntil('all lists have released their memory', () => listed.budget.isIdle)
+  await expect.poll(() => budget.bytesOf('output')).toBe(0)
   expect(listed.failures).toEqual([])
 })
