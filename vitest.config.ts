@@ -80,7 +80,7 @@ const SLOW = [
   'test/api/gateway/json-gateway.test.ts',
   'test/api/v2/{fast-path,waits}.test.ts',
   'test/api/v3/failures.test.ts',
-  'test/api/v3/kv/{deferred-response,range}.test.ts',
+  'test/api/v3/kv/{concurrent-lists,deferred-response,range}.test.ts',
   'test/ci/**/*.test.ts',
   'test/client/**/*.test.ts',
   'test/cmd/etcdctl/*/**/*.test.ts',
