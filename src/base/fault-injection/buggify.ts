@@ -63,7 +63,7 @@ export const COVERAGE_MARKS = [
   'member/snapshot-installed',
   'member/transfer-at-stop',
   'member/window-shrinks',
-  'range/read-ahead',
+  'kv/read-ahead',
   'segments/deleted-during-merge',
   'segments/dropped',
   'segments/merged',

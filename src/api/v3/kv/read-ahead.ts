@@ -33,7 +33,7 @@ export class ReadAhead implements ChunkedResponse {
   tryStart(): boolean {
     if (this.#isStarted) return true
     if (!this.#budget.tryReserve(this.#leftBytes)) return false
-    mark('range/read-ahead')
+    mark('kv/read-ahead')
     this.#isStarted = true
     this.#read()
     return true
