@@ -3,7 +3,7 @@
 // Connection headers.
 import { once } from 'node:events'
 import { type AddressInfo, connect, type Socket } from 'node:net'
-import { afterEach, beforeEach, describe, expect, test } from 'vitest'
+import { afterEach, beforeEach, describe, expect, onTestFinished, test, vi } from 'vitest'
 import type { V2Outcome } from '../../../src/api/v2/source.js'
 import { createLocalServer, type LocalServer } from './local-server.js'
 
@@ -159,6 +159,20 @@ describe('the fast path', () => {
     expect(text).toMatch(/}\n(?:\r\n0\r\n\r\n)?$/)
     expect(handedOver).toBe(0)
     expect(await exchange(fastPathPort, [read('/b')], 1)).toContain('404 Not Found')
+  })
+
+  test('input is dropped while the last response is unsent', async () => {
+    const client = open(fastPathPort)
+    const [accepted] = (await once(server.sockets, 'connection')) as [Socket]
+    sockets.push(accepted)
+    // The socket stays open, as it does until a client has read a large response.
+    vi.spyOn(accepted, 'destroySoon').mockReturnValue()
+    client.write(read('/').replace(HOST, `${HOST}Connection: close\r\n`))
+    await once(client, 'data')
+    const concat = vi.spyOn(Buffer, 'concat')
+    onTestFinished(() => concat.mockRestore())
+    for (const text of ['more', 'and more']) accepted.emit('data', Buffer.from(text))
+    expect(concat).not.toHaveBeenCalled()
   })
 
   test('a half-close in the middle of a body gets 400, as from Node', async () => {

@@ -139,6 +139,8 @@ class FastPathConnection implements Reply, ChunkWriter {
   }
 
   #read(chunk: Buffer): void {
+    // After the last response, the socket stays open until the client has read it.
+    if (this.#state === 'gone') return
     if (this.#partial !== undefined) {
       this.#rest = this.#partial.add(chunk)
       if (this.#rest === undefined) return
