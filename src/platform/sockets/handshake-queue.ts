@@ -1,12 +1,9 @@
 import type { Socket } from 'node:net'
 import type { Server } from 'node:tls'
 import { HandshakeReads } from '../../runtime/handshake-reads.js'
-import { setTimeout } from '../timers.js'
 
-/** Handshakes of one listener that may be in flight, and so start in one event-loop iteration. */
-export const HANDSHAKES_IN_FLIGHT_MAX = 16
-/** After this time at the limit, distant or stalled clients no longer count as in flight, ms. */
-const FULL_WINDOW_MS = 25
+/** Handshakes of one listener that start in one event-loop iteration. */
+export const HANDSHAKE_STARTS_MAX = 16
 /** Connections that may wait for their handshake. The last would outwait gRPC's 20 s timeout. */
 export const HANDSHAKES_WAITING_MAX = 16_384
 /** What a waiting connection may send. A ClientHello has about 2 KiB. */
@@ -15,22 +12,18 @@ export const WAITING_BYTES_MAX = 32 * 1024
 /**
  * Starts TLS handshakes in order of arrival, a few at a time. Each blocks the thread for a
  * millisecond or more, so a thousand in one event-loop iteration would delay heartbeats by an
- * election timeout. A time limit on starting them would not do: after a HelloRetryRequest, or with
- * a client certificate, most of the work follows the client's second message.
+ * election timeout. After a HelloRetryRequest, or with a client certificate, most of the work
+ * follows the client's second message, which `HandshakeReads` paces.
  */
 export class HandshakeQueue {
   readonly #server: Server
   /** Oldest first. Each function stops reading, and returns the bytes to the socket. */
   readonly #waiting = new Map<Socket, () => void>()
   readonly #reads = new HandshakeReads()
-  #inFlightCount = 0
   #isScheduled = false
-  #isTimerSet = false
 
   constructor(server: Server) {
     this.#server = server
-    const onSettled = (): void => this.#release(1)
-    server.on('secureConnection', onSettled).on('tlsClientError', onSettled)
     server.on('secureConnection', (socket) => this.#reads.delete(socket))
   }
 
@@ -56,20 +49,6 @@ export class HandshakeQueue {
     this.#schedule()
   }
 
-  #release(count: number): void {
-    this.#inFlightCount = Math.max(0, this.#inFlightCount - count)
-    this.#schedule()
-  }
-
-  #releaseLater(): void {
-    if (this.#isTimerSet) return
-    this.#isTimerSet = true
-    setTimeout(() => {
-      this.#isTimerSet = false
-      this.#release(HANDSHAKES_IN_FLIGHT_MAX)
-    }, FULL_WINDOW_MS)
-  }
-
   #schedule(): void {
     if (this.#isScheduled || this.#waiting.size === 0) return
     this.#isScheduled = true
@@ -80,17 +59,16 @@ export class HandshakeQueue {
   }
 
   #startHandshakes(): void {
+    let count = 0
     for (const [socket, stopReading] of this.#waiting) {
-      if (this.#inFlightCount >= HANDSHAKES_IN_FLIGHT_MAX) {
-        this.#releaseLater()
-        return
-      }
+      if (count === HANDSHAKE_STARTS_MAX) break
       this.#waiting.delete(socket)
       if (!socket.readable) continue
-      this.#inFlightCount++
+      count++
       stopReading()
       this.#server.emit('connection', socket)
       this.#reads.add(socket)
     }
+    this.#schedule()
   }
 }

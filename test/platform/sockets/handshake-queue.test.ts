@@ -6,7 +6,7 @@ import { PassThrough } from 'node:stream'
 import type { Server } from 'node:tls'
 import { afterEach, beforeEach, expect, onTestFinished, test, vi } from 'vitest'
 import {
-  HANDSHAKES_IN_FLIGHT_MAX,
+  HANDSHAKE_STARTS_MAX,
   HANDSHAKES_WAITING_MAX,
   HandshakeQueue,
   WAITING_BYTES_MAX,
@@ -25,38 +25,27 @@ function queueOf(count: number) {
   onTestFinished(() => {
     for (const socket of sockets) socket.destroy()
   })
-  return { server, sockets, started }
+  return { sockets, started }
 }
 
-test('handshakes start in order, when earlier ones finish, fail or stall', async () => {
-  const { server, sockets, started } = queueOf(100)
-  const expectStarted = async (count: number): Promise<void> => {
+test('handshakes start in order, and stalled ones do not hold back the others', async () => {
+  const { sockets, started } = queueOf(100)
+  for (const iteration of [1, 2, 3]) {
     await nextIteration()
-    await nextIteration()
-    expect(started.map((socket) => sockets.indexOf(socket))).toEqual([...Array(count).keys()])
+    const expected = [...Array(iteration * HANDSHAKE_STARTS_MAX).keys()]
+    expect(started.map((socket) => sockets.indexOf(socket))).toEqual(expected)
   }
-  await expectStarted(HANDSHAKES_IN_FLIGHT_MAX)
-  server.emit('secureConnection', {})
-  server.emit('tlsClientError')
-  await expectStarted(HANDSHAKES_IN_FLIGHT_MAX + 2)
-  vi.runOnlyPendingTimers()
-  await expectStarted(2 * HANDSHAKES_IN_FLIGHT_MAX + 2)
-  // The stalled ones finish too, which must not enlarge the window.
-  for (let count = 0; count < 2 * HANDSHAKES_IN_FLIGHT_MAX; count++)
-    server.emit('secureConnection', {})
-  await expectStarted(3 * HANDSHAKES_IN_FLIGHT_MAX + 2)
 })
 
 test('a waiting client keeps its bytes, unless it disconnects or sends too many', async () => {
-  const { sockets, started } = queueOf(HANDSHAKES_IN_FLIGHT_MAX + 3)
-  const [gone, flooding, split] = sockets.slice(HANDSHAKES_IN_FLIGHT_MAX)
+  const { sockets, started } = queueOf(HANDSHAKE_STARTS_MAX + 3)
+  const [gone, flooding, split] = sockets.slice(HANDSHAKE_STARTS_MAX)
   gone?.end('lo')
   flooding?.write(Buffer.alloc(WAITING_BYTES_MAX))
   split?.write('lo')
   await nextIteration()
-  vi.runOnlyPendingTimers()
   await nextIteration()
-  expect(started).toHaveLength(HANDSHAKES_IN_FLIGHT_MAX + 1)
+  expect(started).toHaveLength(HANDSHAKE_STARTS_MAX + 1)
   expect(flooding?.destroyed).toBe(true)
   expect(String(started.at(-1)?.read())).toBe('hello')
 })
