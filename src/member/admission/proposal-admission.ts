@@ -238,9 +238,10 @@ export class ProposalAdmission {
     return isLagging || buggify('member/refuse-proposal') ? 'TOO_MANY_REQUESTS' : undefined
   }
 
-  /** Proposals that were lost with the former leader must not count against the in-flight limit. */
+  /** Proposals that were lost with the former leader must not hold back others. */
   onLeaderChange(): void {
     this.#window.onLeaderChange()
+    this.#liftFences(true)
   }
 
   /** Releases the memory and the share of the window that a proposal held. */
@@ -381,8 +382,8 @@ export class ProposalAdmission {
     proposals.settle(id, CANCELLED)
   }
 
-  #liftFences(): void {
-    const deletion = this.#deletions.lift()
+  #liftFences(isLeaderNew = false): void {
+    const deletion = this.#deletions.lift(isLeaderNew)
     if (deletion !== undefined) this.#queue.unfence(deletion, this.#fenceOf)
     if (this.#fences.isEmpty) return
     for (const fence of this.#fences.lift()) this.#queue.unfence(fence, this.#fenceOf)

@@ -23,10 +23,10 @@ export class SerialDeletions {
     return this.#currentId
   }
 
-  /** Removes the fence if its deletion has ended, and returns its id. */
-  lift(): RequestId | undefined {
+  /** Removes the fence if its deletion has ended or `mayBeLost`, and returns its id. */
+  lift(mayBeLost: boolean): RequestId | undefined {
     const id = this.#currentId
-    if (id === undefined || this.#proposals.has(id)) return undefined
+    if (id === undefined || (!mayBeLost && this.#proposals.has(id))) return undefined
     this.#currentId = undefined
     return id
   }

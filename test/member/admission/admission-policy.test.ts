@@ -1,6 +1,6 @@
 // Goal: a member that lacks memory or disk space rejects only requests that add data, and keeps one
 // range deletion in flight. Method: a table for the policy, and in-memory members for the queue.
-import { expect, test } from 'vitest'
+import { expect, test, vi } from 'vitest'
 import { MemoryBudget } from '../../../src/base/scheduling/memory-budget.js'
 import { ANONYMOUS } from '../../../src/core/auth/authorise.js'
 import { admissionVerdict } from '../../../src/member/admission/admission-policy.js'
@@ -107,4 +107,20 @@ test('a range deletion that is lost holds back others only until it times out', 
   const later = begin(deletion('c', 'e'))
   await group.advance(4000)
   expect([lost.outcome, later.outcome]).toEqual([expect.stringContaining('TIMEOUT'), 'applied'])
+})
+
+test('a range deletion that was lost with its leader holds back no other', async () => {
+  const { group, member } = await startFull()
+  const follower = group.host(1).member
+  const outcomes: string[] = []
+  const done = (outcome: ProposalOutcome): void => void outcomes.push(wordOf(outcome))
+  expect(member.isLeader).toBe(true)
+  vi.spyOn(group.host(0).events, 'deliver').mockReturnValue(undefined)
+  follower.propose(...deletion('a', 'c'), done)
+  await group.settle()
+  group.host(0).isCutOff = true
+  await group.advance(3000)
+  follower.propose(...deletion('c', 'e'), done)
+  await group.advance(1000)
+  expect(outcomes).toEqual(['applied'])
 })
