@@ -1,7 +1,7 @@
 // Goal: a member reclaims every connection, however it ends. Method: clients of each port and protocol stop at each stage in each
 // way, and read nothing. The member's sockets and reservations must return to their idle values. Its timeouts are shortened.
 import { once } from 'node:events'
-import { readdirSync, readlinkSync } from 'node:fs'
+import { readdirSync, readFileSync, readlinkSync } from 'node:fs'
 import { connect, type Socket } from 'node:net'
 import { join } from 'node:path'
 import { PassThrough } from 'node:stream'
@@ -63,10 +63,15 @@ async function clientHello(): Promise<string> {
   return (await sent.finally(() => socket.destroy())).toString('latin1')
 }
 
-const socketCount = (pid: number): number =>
-  readdirSync(`/proc/${pid}/fd`).filter((fd) =>
-    readlinkSync(`/proc/${pid}/fd/${fd}`).startsWith('socket:'),
-  ).length
+/** Omits Unix sockets: the first backlog opens a pair that duplicates listeners from then on. */
+function socketCount(pid: number): number {
+  const unixSockets = readFileSync(`/proc/${pid}/net/unix`, 'utf8').split('\n')
+  const unixInodes = new Set(unixSockets.map((line) => line.split(/ +/)[6]))
+  return readdirSync(`/proc/${pid}/fd`).filter((fd) => {
+    const inode = /^socket:\[(\d+)\]/.exec(readlinkSync(`/proc/${pid}/fd/${fd}`))?.[1]
+    return inode !== undefined && !unixInodes.has(inode)
+  }).length
+}
 
 describeWith(['daemon'], 'connections are reclaimed', () => {
   test.concurrent.for([
