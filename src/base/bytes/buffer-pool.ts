@@ -34,7 +34,7 @@ const sizeClasses: readonly SizeClass[] = [
 let overwritesReleased = false
 
 /**
- * A buffer of the pool, with one owner at a time: whoever passes it on must not use it again. It is
+ * A buffer of the pool, with one owner at a time: a former owner must not use it again. It is
  * not a Uint8Array, so it cannot reach code that would keep its bytes. If its last owner does not
  * release it, it is garbage collected.
  */

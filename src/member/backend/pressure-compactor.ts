@@ -89,7 +89,7 @@ export class PressureCompactor {
     const tracked = this.#track(nowMs)
     const { store, demand } = tracked
     const needsMemory = memory !== undefined && demand.check(memory, store.revisionCount, nowMs)
-    // The effect of a compaction, whoever asked for it, is known only once it has finished.
+    // The effect of any compaction, including a client's, is known only once it has finished.
     if (this.#isBusy || store.isCompacting || nowMs < this.#retryMs) return
     if (member.leaderId === NO_MEMBER || member.alarms.isActive('CORRUPT')) return
     this.obstacles.clear()
