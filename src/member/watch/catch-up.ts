@@ -11,7 +11,6 @@ import type { WatchHistory } from './watch-history.js'
 import {
   CATCH_UP_BYTES_MAX,
   CATCH_UP_EVENTS_MAX,
-  COPIED_RESPONSE_BYTES_MAX,
   EVENT_OVERHEAD_BYTES,
   PASS_BYTES_MAX,
   PASSES_PER_READ_MAX,
@@ -22,6 +21,7 @@ import {
   RESPONSE_BYTES_MIN,
   REVISION_BUDGET_SHARE,
   REVISION_BYTES_MIN,
+  SMALL_RESPONSE_BYTES_MAX,
   STREAM_BYTES_MAX,
   WAITING_BYTES_MAX,
   WATCHERS_PER_PASS_MAX,
@@ -190,8 +190,8 @@ export class CatchUp {
     // Responses that a blocked stream cannot take are discarded, and their events are read again.
     const streamCount = new Set(watchers.map(({ stream }) => stream)).size
     const isCrowded = watchers.length > Math.min(watchersPerPass(), CROWDED_WATCHERS * streamCount)
-    const isCopied = watchers.some(({ stream }) => !stream.isZeroCopy)
-    const responseBytesMax = isCopied ? COPIED_RESPONSE_BYTES_MAX : RESPONSE_BYTES_MAX
+    const isSmall = watchers.some(({ stream }) => stream.needsSmallResponses)
+    const responseBytesMax = isSmall ? SMALL_RESPONSE_BYTES_MAX : RESPONSE_BYTES_MAX
     const budget = Math.min(
       isCrowded ? STREAM_BYTES_MAX : responseBytesMax,
       this.#budgetShareBytes,

@@ -17,9 +17,9 @@ const counts = (client: TestClient) => client.take().map(({ events }) => events.
 test('ten puts of a mebibyte come as one response, or as fragments of one', () => {
   const { hub, put, settle } = setUp()
   for (let at = 0; at < 10; at++) put(`a${at}`, MEBIBYTE)
-  const plain = new TestClient(hub, { isZeroCopy: true })
+  const plain = new TestClient(hub)
   plain.create({ key: 'a', end: 'b', from: 1 })
-  const cut = new TestClient(hub, { isZeroCopy: true })
+  const cut = new TestClient(hub)
   cut.create({ key: 'a', end: 'b', from: 1, fragment: true })
   settle()
   expect(counts(plain)).toEqual([0, 10])
@@ -29,10 +29,10 @@ test('ten puts of a mebibyte come as one response, or as fragments of one', () =
   for (const parts of cut.parts) expect(Buffer.concat(parts).length).toBeLessThan(FRAGMENT_BYTES)
 })
 
-test('a stream that copies its responses gets them in sizes of four mebibytes', () => {
+test('a stream that needs small responses gets four mebibytes at a time', () => {
   const { hub, put, settle } = setUp()
   for (let at = 0; at < 10; at++) put('a', MEBIBYTE)
-  const client = new TestClient(hub, { isZeroCopy: false })
+  const client = new TestClient(hub, { needsSmallResponses: true })
   client.create({ key: 'a', from: 1 })
   settle()
   expect(counts(client)).toEqual([0, 4, 4, 2])
@@ -73,7 +73,7 @@ test('a response ends at the size limit, including previous values', () => {
     put('a', MEBIBYTE)
     del('a')
   }
-  const client = new TestClient(hub, { isZeroCopy: true })
+  const client = new TestClient(hub)
   client.create({ key: 'a', from: 1, prevKv: true, filters: ['NOPUT'] })
   settle()
   const [created, first = 0, second = 0, ...more] = counts(client)
