@@ -279,20 +279,20 @@ export class Member {
   /**
    * Proposes one operation. `done` is called once, with the result of applying it or with an error,
    * after which it may be unknown whether it was applied. If authentication is enabled, `caller` is
-   * authorized when the entry is applied. For `place` and `put`, see `ProposalAdmission.propose`.
+   * authorized when the entry is applied. For `origin` and `put`, see `ProposalAdmission.propose`.
    */
   propose(
     operation: Operation,
     encoded: Uint8Array,
     done: ProposalDone,
     caller: Caller = ANONYMOUS,
-    place?: CallOrigin,
+    origin?: CallOrigin,
     put?: PutRequest,
   ): void {
     const { admission } = this.#parts
     const tenants = this.#parts.tenants.active
-    if (tenants === undefined) admission.propose(operation, encoded, done, caller, place, put)
-    else tenants.propose(operation, encoded, done, caller, place, put)
+    if (tenants === undefined) admission.propose(operation, encoded, done, caller, origin, put)
+    else tenants.propose(operation, encoded, done, caller, origin, put)
   }
 
   /**

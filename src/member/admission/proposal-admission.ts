@@ -141,7 +141,7 @@ export class ProposalAdmission {
   }
 
   /**
-   * Proposes one encoded v3 operation. `caller` is authorized when the entry is applied. `place`
+   * Proposes one encoded v3 operation. `caller` is authorized when the entry is applied. `origin`
    * identifies the client's call, for fair queuing and cancellation. `put` is the decoded form of a
    * put, which saves decoding it again.
    */
@@ -150,16 +150,16 @@ export class ProposalAdmission {
     encoded: Uint8Array,
     done: ProposalDone,
     caller = ANONYMOUS,
-    place?: CallOrigin,
+    origin?: CallOrigin,
     put?: PutRequest,
   ): void {
-    const scheduled = operation !== 'put' && ADMINISTRATIVE.has(operation) ? undefined : place
+    const scheduled = operation !== 'put' && ADMINISTRATIVE.has(operation) ? undefined : origin
     this.#propose(operation, encoded, caller, {
       done,
       operation,
       put,
-      place: scheduled,
-      client: place,
+      origin: scheduled,
+      client: origin,
     })
   }
 
@@ -183,7 +183,7 @@ export class ProposalAdmission {
     { username, authRevision }: Caller,
     options: ProposalOptions & { readonly put?: PutRequest | undefined },
   ): void {
-    const { done, place, client, put, isLeaderDecision = false } = options
+    const { done, origin, client, put, isLeaderDecision = false } = options
     const verdict = this.#verdict(operation, encoded)
     const isSerialized = verdict === 'serialize'
     const rejection =
@@ -206,7 +206,7 @@ export class ProposalAdmission {
       v3,
       isLeaderDecision,
       isSerialized,
-      place,
+      origin,
       client,
       username,
     })
@@ -290,7 +290,7 @@ export class ProposalAdmission {
     this.#enqueue(id, encodeV2Operation(operation, id), {
       done,
       v2: known,
-      place: V2_CLIENTS,
+      origin: V2_CLIENTS,
       client,
     })
   }
@@ -427,7 +427,7 @@ export class ProposalAdmission {
   /** Reserves the memory of a proposal until it ends. The member's own proposals always fit. */
   #reserve(proposal: Proposal, fence: RequestId | undefined): boolean {
     const bytes = proposal.data.length + PROPOSAL_OVERHEAD_BYTES
-    const isOwn = proposal.place === undefined && proposal.client === undefined
+    const isOwn = proposal.origin === undefined && proposal.client === undefined
     if (isOwn) this.#budget.reserve('proposals', bytes)
     else {
       const backlogBytes = this.#queue.backlogBytesOf(proposal, fence)
@@ -442,7 +442,7 @@ export class ProposalAdmission {
   #proposal(id: RequestId, data: Uint8Array, options: ProposalOptions): Proposal {
     const startedMs = this.#options.clock.monotonicMs()
     this.#suspicion.onTime(startedMs)
-    const { done, operation, v2, v3, isLeaderDecision = false, place, client, username } = options
+    const { done, operation, v2, v3, isLeaderDecision = false, origin, client, username } = options
     const deadlineMs = startedMs + this.#timeoutMs
     return {
       id,
@@ -452,7 +452,7 @@ export class ProposalAdmission {
       v3,
       isLeaderDecision,
       isSerialized: options.isSerialized === true,
-      place,
+      origin,
       client,
       username,
       startedMs,

@@ -14,7 +14,8 @@ const bytesOf = ({ data }: Proposal): number => data.length
 const createFifo = (): FifoQueue<Proposal> => new FifoQueue(bytesOf)
 
 /** The user name, or else the connection's address. */
-const clientOf = ({ username, place }: Proposal): string => username || (place?.remoteAddress ?? '')
+const clientOf = ({ username, origin }: Proposal): string =>
+  username || (origin?.remoteAddress ?? '')
 
 /** The order of magnitude of a proposal's size. All sizes up to `firstBytesMax` have the first. */
 function magnitudeOf({ data }: Proposal, firstBytesMax: number): number {
@@ -68,7 +69,7 @@ export class ProposalQueue {
   backlogBytesOf(proposal: Proposal, fence?: RequestId): number {
     if (fence !== undefined) return this.#fenced.get(fence)?.bytes ?? 0
     if (!this.#hasBacklog) return 0
-    return proposal.place === undefined ? this.#own.bytes : this.#clients.bytesBefore(proposal)
+    return proposal.origin === undefined ? this.#own.bytes : this.#clients.bytesBefore(proposal)
   }
 
   /** With `fence`, the proposal is not dequeued until `unfence` is called for it. */
@@ -142,7 +143,7 @@ export class ProposalQueue {
   }
 
   #addToBacklog(proposal: Proposal): void {
-    if (proposal.place === undefined) this.#own.add(proposal)
+    if (proposal.origin === undefined) this.#own.add(proposal)
     else this.#clients.add(proposal)
   }
 

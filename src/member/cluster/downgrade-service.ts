@@ -58,7 +58,7 @@ export class DowngradeService {
     })
   }
 
-  enable(target: string, done: Done, place?: CallOrigin): void {
+  enable(target: string, done: Done, origin?: CallOrigin): void {
     const end: Done = (failure) => {
       if (failure !== undefined) {
         this.#options.log.warn('reject downgrade request', { target, reason: failure })
@@ -68,16 +68,16 @@ export class DowngradeService {
     this.validate(target, (failure) => {
       const version = parseTarget(target)
       if (failure !== undefined || version === undefined) end(failure)
-      else this.#propose({ enabled: true, ver: formatVersion(version) }, end, place)
+      else this.#propose({ enabled: true, ver: formatVersion(version) }, end, origin)
     })
   }
 
-  cancel(done: Done, place?: CallOrigin): void {
+  cancel(done: Done, origin?: CallOrigin): void {
     this.#options.reads.linearize((failure) => {
       if (failure !== undefined) done(failure)
       else if (!this.#options.current.state.membership.downgrade.isEnabled)
         done('NO_INFLIGHT_DOWNGRADE')
-      else this.#propose({ enabled: false, ver: '' }, done, place)
+      else this.#propose({ enabled: false, ver: '' }, done, origin)
     })
   }
 
@@ -85,13 +85,13 @@ export class DowngradeService {
   #propose(
     info: { readonly enabled: boolean; readonly ver: string },
     done: Done,
-    place?: CallOrigin,
+    origin?: CallOrigin,
   ): void {
     const propose = (): void => {
       const encoded = DowngradeInfoSetRequest.encode(info)
       const ended: ProposalDone = (outcome) =>
         done(outcome.kind === 'failed' ? outcome.code : undefined)
-      this.#options.admission.propose('downgradeInfoSet', encoded, ended, ANONYMOUS, place)
+      this.#options.admission.propose('downgradeInfoSet', encoded, ended, ANONYMOUS, origin)
     }
     if (takesV3Entries(this.#options.current.state.membership.version)) {
       propose()

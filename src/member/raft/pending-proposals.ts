@@ -25,7 +25,7 @@ export interface Proposal {
   /** The decoded form of `data` for a v3 request, if known. */
   readonly v3?: V3Request | undefined
   /** The origin of the request, for fair queuing; undefined for the cluster's internal work. */
-  readonly place?: CallOrigin | undefined
+  readonly origin?: CallOrigin | undefined
   /** The call that waits for it. Once its caller has left, it is not given to Raft. */
   readonly client?: Partial<CallOrigin> | undefined
   /** The authenticated user; '' or undefined if there is none. */

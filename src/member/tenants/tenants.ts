@@ -125,7 +125,7 @@ export class Tenants {
     encoded: Uint8Array,
     done: ProposalDone,
     caller: Caller,
-    place?: CallOrigin,
+    origin?: CallOrigin,
     put?: PutRequest,
   ): void {
     const { admission } = this.#options
@@ -133,7 +133,7 @@ export class Tenants {
     const request = isWrite ? branchOf(openOperation(operation, encoded)) : undefined
     const writes = request && writesOf(request, this.#accounts)
     if (request === undefined || writes === undefined || writes.size === 0) {
-      admission.propose(operation, encoded, done, caller, place, put)
+      admission.propose(operation, encoded, done, caller, origin, put)
       return
     }
     const release = this.#exceededBy(writes) ?? this.#reserveSpace(request)
@@ -151,7 +151,7 @@ export class Tenants {
       release()
       done(outcome)
     }
-    admission.propose(operation, encoded, settled, caller, place, put)
+    admission.propose(operation, encoded, settled, caller, origin, put)
   }
 
   /** Accounts for the key changes of one entry. Called before its proposal completes. */

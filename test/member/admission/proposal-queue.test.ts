@@ -13,7 +13,7 @@ const ZEROS = new Uint8Array(2 * MEBIBYTE)
 const proposalOf = (id: number, bytes: number, connection?: string, username = ''): Proposal => ({
   id: requestId(BigInt(id)),
   data: ZEROS.subarray(0, bytes),
-  place: connection === undefined ? undefined : { remoteAddress: connection },
+  origin: connection === undefined ? undefined : { remoteAddress: connection },
   username,
   startedMs: 0,
   deadlineMs: 0,
