@@ -24,8 +24,8 @@ function effect(flag: FlagDefinition): string {
 }
 
 /** The versions of etcd that have a flag. */
-function versions({ since, until, own }: FlagDefinition): string {
-  if (since === undefined) return `none (added in ${own})`
+function versions({ since, until, firstRelease }: FlagDefinition): string {
+  if (since === undefined) return `none (added in ${firstRelease})`
   if (until === undefined) return `${since}+`
   return since === until ? since : `${since} to ${until}`
 }

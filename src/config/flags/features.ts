@@ -74,33 +74,33 @@ export const featuresFlags = [
   {
     name: 'redirect-clients',
     kind: 'boolean',
-    own: '0.11.0',
+    firstRelease: '0.11.0',
     default: 'true',
     help: 'While this member is unhealthy, move gRPC clients to their other endpoints.',
   },
   {
     name: 'leader-priority',
     kind: 'uint32',
-    own: '0.12.0',
+    firstRelease: '0.12.0',
     default: '0',
     help: 'Prefer this member as the leader over healthy voters with a lower value.',
   },
   {
     name: 'auto-promote-learners',
     kind: 'boolean',
-    own: '0.9.0',
+    firstRelease: '0.9.0',
     help: 'While this member is the leader, promote learners to voters once they have caught up.',
   },
   {
     name: 'permanent-learners',
     kind: 'list',
-    own: '0.9.0',
+    firstRelease: '0.9.0',
     help: 'Names of learners that neither --auto-promote-learners nor --join promotes.',
   },
   {
     name: 'replace-dead-members-after',
     kind: 'duration',
-    own: '0.5.0',
+    firstRelease: '0.5.0',
     default: '0s',
     help:
       'Remove a member that has been unreachable for this long, once a replacement has joined\n' +
@@ -134,34 +134,34 @@ export const featuresFlags = [
   {
     name: 'backup-dir',
     kind: 'text',
-    own: '0.2.0',
+    firstRelease: '0.2.0',
     help: 'Directory or s3://bucket/prefix for automatic backups of this member. Empty: disabled.',
   },
   {
     name: 'backup-interval',
     kind: 'duration',
-    own: '0.2.0',
+    firstRelease: '0.2.0',
     default: '24h0m0s',
     help: 'Interval between automatic backups.',
   },
   {
     name: 'backup-log-interval',
     kind: 'duration',
-    own: '0.2.0',
+    firstRelease: '0.2.0',
     default: '1m0s',
     help: 'Maximum lag of the WAL archive, which allows point-in-time recovery (0s: no archive).',
   },
   {
     name: 'backup-retention',
     kind: 'integer',
-    own: '0.2.0',
+    firstRelease: '0.2.0',
     default: '7',
     help: 'Number of automatic backups to retain.',
   },
   {
     name: 'backup-compression',
     kind: 'choice',
-    own: '0.11.0',
+    firstRelease: '0.11.0',
     default: 'none',
     choices: ['none', 'gzip'],
     help: "Compression of automatic backups and the WAL archive: 'none' or 'gzip'.",
@@ -169,7 +169,7 @@ export const featuresFlags = [
   {
     name: 'backup-encryption-recipients',
     kind: 'list',
-    own: '0.11.0',
+    firstRelease: '0.11.0',
     help: 'Comma-separated age public keys to encrypt automatic backups and the WAL archive for.',
   },
 ] as const satisfies readonly FlagRow[]

@@ -73,7 +73,7 @@ export interface FlagRow {
   /** The last etcd version that has the flag. Omitted if etcd still has it. */
   readonly until?: EtcdVersion
   /** For a flag that etcd lacks: the version of this project that added it. */
-  readonly own?: string
+  readonly firstRelease?: string
   /** Any other difference from etcd, as a full sentence. */
   readonly differs?: string
   /** The flag's names in earlier etcd versions, which are still accepted. */

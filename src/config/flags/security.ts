@@ -47,7 +47,7 @@ export const securityFlags = [
   {
     name: 'client-cert-allowed-cn',
     kind: 'list',
-    own: '0.4.0',
+    firstRelease: '0.4.0',
     yaml: ['client-transport-security', 'allowed-cn'],
     differs: 'etcd has this setting only in the configuration file.',
     help: 'Allowed common names (CN) of client certificates.',
@@ -153,7 +153,7 @@ export const securityFlags = [
   {
     name: 'certificate-recheck-interval',
     kind: 'duration',
-    own: '0.2.0',
+    firstRelease: '0.2.0',
     default: '0s',
     help:
       'Interval at which the certificates of open connections are verified again. Connections\n' +
@@ -222,7 +222,7 @@ export const authFlags = [
   {
     name: 'auth-failure-delay',
     kind: 'duration',
-    own: '0.2.0',
+    firstRelease: '0.2.0',
     default: '100ms',
     help:
       'Login delay for a user after five wrong passwords from one address.\n' +
@@ -231,13 +231,13 @@ export const authFlags = [
   {
     name: 'audit-log',
     kind: 'text',
-    own: '0.2.0',
+    firstRelease: '0.2.0',
     help: "Audit log file, or 'stderr', with one line per client request. Empty: disabled.",
   },
   {
     name: 'audit-log-level',
     kind: 'choice',
-    own: '0.2.0',
+    firstRelease: '0.2.0',
     default: 'write',
     choices: ['none', 'write', 'all', 'denied'],
     help: "Requests to record in --audit-log. 'write': writes and denied requests.",
@@ -245,7 +245,7 @@ export const authFlags = [
   {
     name: 'audit-log-on-failure',
     kind: 'choice',
-    own: '0.2.0',
+    firstRelease: '0.2.0',
     default: 'drop',
     choices: ['drop', 'block'],
     help:
