@@ -105,7 +105,7 @@ export class MemberClient {
 
   /** Calls a method of the gateway; `path` is what follows `/v3/`. */
   async call<Result>(path: string, body: Json = {}, signal?: AbortSignal): Promise<Result> {
-    const response = await this.#authorised(path, body, signal)
+    const response = await this.#authorized(path, body, signal)
     const result = parseResponse<Result & { readonly header?: Header }>(await response.text())
     if (result.header?.revision !== undefined) this.#options.onRevision?.(result.header.revision)
     return result
@@ -117,7 +117,7 @@ export class MemberClient {
     body: Json,
     signal: AbortSignal,
   ): AsyncGenerator<Result, void, void> {
-    const response = await this.#authorised(path, body, signal, true)
+    const response = await this.#authorized(path, body, signal, true)
     let rest = ''
     for await (const text of textsOf(response, signal)) {
       const lines = (rest + text).split('\n')
@@ -151,7 +151,7 @@ export class MemberClient {
     return { status: response.status, text: await response.text() }
   }
 
-  async #authorised(
+  async #authorized(
     path: string,
     body: Json,
     signal: AbortSignal | undefined,

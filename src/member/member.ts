@@ -11,7 +11,7 @@ import {
   type Term,
 } from '../base/ids.js'
 import type { Alarms } from '../core/apply/alarms.js'
-import { ANONYMOUS, authorise, type Caller, type GuardedRequest } from '../core/auth/authorise.js'
+import { ANONYMOUS, authorize, type Caller, type GuardedRequest } from '../core/auth/authorize.js'
 import type { V3AuthState } from '../core/auth/v3-auth-state.js'
 import type { SilenceReport } from '../core/membership/dead-members.js'
 import type { OtherServer } from '../core/membership/downgrade.js'
@@ -308,8 +308,8 @@ export class Member {
   }
 
   /** Checks a request against the local auth state; returns undefined if it is permitted. */
-  authorise(caller: Caller, asked: GuardedRequest): ErrorCode | undefined {
-    return authorise(this.state, caller, asked)
+  authorize(caller: Caller, asked: GuardedRequest): ErrorCode | undefined {
+    return authorize(this.state, caller, asked)
   }
 
   /** Fetches the server version of every other member. */

@@ -1,7 +1,7 @@
 /** Complete members in one process, on in-memory disks. The test advances their time. */
 
 import { type MemberId, NO_MEMBER } from '../../src/base/ids.js'
-import type { Caller } from '../../src/core/auth/authorise.js'
+import type { Caller } from '../../src/core/auth/authorize.js'
 import { Membership } from '../../src/core/membership/membership.js'
 import { composeMember } from '../../src/member/compose/compose-member.js'
 import type {

@@ -490,7 +490,7 @@ describe('a lease', () => {
       request: rpc.PutRequest.create({ key: Buffer.from('a') }),
     } as const
     const refusalOf = (username: string) =>
-      member.authorise({ username, authRevision: member.auth.revision }, put)
+      member.authorize({ username, authRevision: member.auth.revision }, put)
     expect(['root', 'gone'].map(refusalOf)).toEqual([undefined, 'PERMISSION_DENIED'])
     await group.advance(4000)
     expect(member.store.liveKeyCount).toBe(0)

@@ -30,7 +30,7 @@ import type { V2Outcome, V2Source } from './source.js'
 const ALLOWED = 'HEAD,GET,PUT,POST,DELETE'
 const INVALID_FIELD = 209
 const RAFT_INTERNAL = 300
-const UNAUTHORISED = 110
+const UNAUTHORIZED = 110
 const NO_CREDENTIALS = v2AuthErrors.INSUFFICIENT_CREDENTIALS.message
 
 /** One request in flight. */
@@ -173,7 +173,7 @@ export class KeysHandler implements PrefixRoute {
       if (verdict === 'allowed')
         this.#execute(exchange, operation, noValueOnSuccess, client, checkedAt)
       else if (verdict === 'overloaded') this.#fail(exchange, errors.TOO_MANY_REQUESTS.message)
-      else sendV2Error(reply, headers, createV2Error(UNAUTHORISED, NO_CREDENTIALS, 0))
+      else sendV2Error(reply, headers, createV2Error(UNAUTHORIZED, NO_CREDENTIALS, 0))
     })
   }
 

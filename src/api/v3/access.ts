@@ -1,5 +1,5 @@
 import type { ErrorCode } from '../../base/errors.js'
-import type { Caller } from '../../core/auth/authorise.js'
+import type { Caller } from '../../core/auth/authorize.js'
 import type { CallContext } from '../../ports/rpc.js'
 
 export type { Caller }
@@ -17,5 +17,5 @@ export interface Access {
    * The authorization error, or `undefined` if the call is allowed. A method with a request stream
    * is checked once, without a request.
    */
-  authorise(caller: Caller, path: string, request: unknown): ErrorCode | undefined
+  authorize(caller: Caller, path: string, request: unknown): ErrorCode | undefined
 }

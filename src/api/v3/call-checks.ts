@@ -4,7 +4,7 @@
  * RpcObserver: only they know when a response is complete.
  */
 import type { ErrorCode } from '../../base/errors.js'
-import { ANONYMOUS } from '../../core/auth/authorise.js'
+import { ANONYMOUS } from '../../core/auth/authorize.js'
 import type { CallContext, RequestListener } from '../../ports/rpc.js'
 import type { Codec } from '../../wire/codec.js'
 import type { Caller } from './access.js'
@@ -65,7 +65,7 @@ function callerOf(
 ): Caller | ErrorCode {
   const found = access.authenticate(call)
   const caller = typeof found === 'string' ? ANONYMOUS : found
-  const refusal = access.authorise(caller, path, request)
+  const refusal = access.authorize(caller, path, request)
   if (refusal === undefined) return caller
   return typeof found === 'string' ? found : refusal
 }

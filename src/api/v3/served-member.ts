@@ -5,7 +5,7 @@ import type { ErrorCode } from '../../base/errors.js'
 import type { LeaseId, LogIndex, MemberId, Revision, Term } from '../../base/ids.js'
 import type { Alarms } from '../../core/apply/alarms.js'
 import type { ApplyOutcome } from '../../core/apply/outcome.js'
-import type { Caller, GuardedRequest } from '../../core/auth/authorise.js'
+import type { Caller, GuardedRequest } from '../../core/auth/authorize.js'
 import type { V3AuthState } from '../../core/auth/v3-auth-state.js'
 import type { ClusterMember } from '../../core/membership/cluster-member.js'
 import type { DowngradeInfo, Version } from '../../core/membership/cluster-version.js'
@@ -92,7 +92,7 @@ export interface ServedMember {
   /** Users and roles. Installing a snapshot replaces the object. */
   readonly auth: V3AuthState
   /** Checks a request against the current auth state; returns the error, or `undefined`. */
-  authorise(caller: Caller, requested: GuardedRequest): ErrorCode | undefined
+  authorize(caller: Caller, requested: GuardedRequest): ErrorCode | undefined
 
   // Keys.
   /** For reads. Installing a snapshot replaces the object. */

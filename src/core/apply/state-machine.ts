@@ -9,7 +9,7 @@ import type {
   LeaseGrantRequest,
   RangeRequest,
 } from '../../wire/rpc.js'
-import { authoriseEntry } from '../auth/authorise.js'
+import { authorizeEntry } from '../auth/authorize.js'
 import type { V3AuthState } from '../auth/v3-auth-state.js'
 import { leaseRowKey } from '../lease/lease-row.js'
 import type { Lessor } from '../lease/lessor.js'
@@ -130,7 +130,7 @@ export class StateMachine {
       return failedWith('CORRUPT')
     }
     if (alarms.isActive('NOSPACE') && this.#needsSpace(entry)) return failedWith('NO_SPACE')
-    const authError = authoriseEntry(this.#parts, entry)
+    const authError = authorizeEntry(this.#parts, entry)
     if (authError !== undefined) return failedWith(authError)
     const { store } = this.#parts
     switch (entry.operation) {

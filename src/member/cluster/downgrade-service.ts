@@ -1,5 +1,5 @@
 import type { ErrorCode } from '../../base/errors.js'
-import { ANONYMOUS } from '../../core/auth/authorise.js'
+import { ANONYMOUS } from '../../core/auth/authorize.js'
 import {
   clusterVersionOf,
   formatVersion,

@@ -3,7 +3,7 @@ import { buggify, mark } from '../../base/fault-injection/buggify.js'
 import { passFailpoint } from '../../base/fault-injection/failpoints.js'
 import type { LeaseId } from '../../base/ids.js'
 import { exhaustive } from '../../base/invariant.js'
-import { ANONYMOUS, type Caller } from '../../core/auth/authorise.js'
+import { ANONYMOUS, type Caller } from '../../core/auth/authorize.js'
 import { ROOT_USER } from '../../core/auth/v3-auth-state.js'
 import {
   CHECKPOINT_BATCHES_PER_PASS_MAX,

@@ -1,6 +1,6 @@
 import { errors } from '../../base/errors.js'
 import { invariant } from '../../base/invariant.js'
-import type { Caller } from '../../core/auth/authorise.js'
+import type { Caller } from '../../core/auth/authorize.js'
 import type { Tenant, TenantLimit } from '../../core/auth/tenant-role.js'
 import type { MvccStore } from '../../core/mvcc/mvcc-store.js'
 import { kvBytes, type StoreEvents } from '../../core/mvcc/store-event.js'

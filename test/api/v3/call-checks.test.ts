@@ -19,7 +19,7 @@ async function pass(
   kind: (typeof KINDS)[number],
   refusing: {
     authentication?: ErrorCode
-    authorisation?: ErrorCode
+    authorization?: ErrorCode
     isStopped?: boolean
     /** The caller's token is known once the member has caught up. */
     isAhead?: boolean
@@ -35,9 +35,9 @@ async function pass(
       if (refusing.isAhead === true && !isInStep) return 'INVALID_AUTH_TOKEN'
       return refusing.authentication ?? { username: 'ann', authRevision: 1 }
     },
-    authorise: ({ username }, path) => {
-      story.push(`authorise ${username} ${path.slice(path.lastIndexOf('/') + 1)}`)
-      return username === '' ? 'USER_EMPTY' : refusing.authorisation
+    authorize: ({ username }, path) => {
+      story.push(`authorize ${username} ${path.slice(path.lastIndexOf('/') + 1)}`)
+      return username === '' ? 'USER_EMPTY' : refusing.authorization
     },
     isTokenAhead: () => refusing.isAhead === true && !isInStep,
   }
@@ -98,10 +98,10 @@ async function pass(
  */
 const OF_ONE_REQUEST = ['Unary', 'Download'] as const
 
-test.each(KINDS)('%s: authenticated, authorised, handled, measured', async (kind) => {
+test.each(KINDS)('%s: authenticated, authorized, handled, measured', async (kind) => {
   expect(await pass(kind)).toEqual([
     'authenticate t',
-    `authorise ann ${kind}`,
+    `authorize ann ${kind}`,
     'handled',
     'measured 0',
   ])
@@ -117,13 +117,13 @@ test.each(KINDS)('%s: a stopping member handles no call', async (kind) => {
 test.each(OF_ONE_REQUEST)('%s: a call that fails a check is not handled', async (kind) => {
   expect(await pass(kind, { authentication: 'INVALID_AUTH_TOKEN' })).toEqual([
     'authenticate t',
-    `authorise  ${kind}`,
+    `authorize  ${kind}`,
     'measured 16',
     'etcdserver: invalid auth token',
   ])
-  expect(await pass(kind, { authorisation: 'PERMISSION_DENIED' })).toEqual([
+  expect(await pass(kind, { authorization: 'PERMISSION_DENIED' })).toEqual([
     'authenticate t',
-    `authorise ann ${kind}`,
+    `authorize ann ${kind}`,
     'measured 7',
     'etcdserver: permission denied',
   ])
@@ -133,10 +133,10 @@ test('a call with a token just issued by another member waits until this member 
   for (const kind of OF_ONE_REQUEST) {
     expect(await pass(kind, { isAhead: true })).toEqual([
       'authenticate t',
-      `authorise  ${kind}`,
+      `authorize  ${kind}`,
       'in step',
       'authenticate t',
-      `authorise ann ${kind}`,
+      `authorize ann ${kind}`,
       'handled',
       'measured 0',
     ])
@@ -144,7 +144,7 @@ test('a call with a token just issued by another member waits until this member 
   expect(await pass('Chat', { isAhead: true })).toEqual([
     'in step',
     'authenticate t',
-    'authorise ann Chat',
+    'authorize ann Chat',
     'handled',
     'measured 0',
   ])

@@ -21,7 +21,7 @@ function burst(count: number, budgetBytes = Number.POSITIVE_INFINITY) {
   }
   const member = {
     auth: { isEnabled: true },
-    authorise: () => state.refusal,
+    authorize: () => state.refusal,
     header: () => ({}),
     renewLease: (_id: bigint, done: (outcome: object) => void) =>
       state.isLeader ? done(RENEWED) : state.inFlight.push(done),

@@ -2,7 +2,7 @@
 // range deletion in flight. Method: a table for the policy, and in-memory members for the queue.
 import { expect, test, vi } from 'vitest'
 import { MemoryBudget } from '../../../src/base/scheduling/memory-budget.js'
-import { ANONYMOUS } from '../../../src/core/auth/authorise.js'
+import { ANONYMOUS } from '../../../src/core/auth/authorize.js'
 import { admissionVerdict } from '../../../src/member/admission/admission-policy.js'
 import type { ProposalOutcome } from '../../../src/member/raft/pending-proposals.js'
 import * as rpc from '../../../src/wire/rpc.js'

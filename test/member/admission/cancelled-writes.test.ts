@@ -1,7 +1,7 @@
 // Goal: a write whose caller has left is never proposed, and a later write of the same connection cannot overtake one
 // that was already forwarded. Method: whole members in memory, with simulated time and a network that the test controls.
 import { expect, test } from 'vitest'
-import { ANONYMOUS } from '../../../src/core/auth/authorise.js'
+import { ANONYMOUS } from '../../../src/core/auth/authorize.js'
 import type { Member } from '../../../src/member/member.js'
 import type { Message } from '../../../src/wire/raftpb.js'
 import { DeleteRangeRequest, PutRequest, PutResponse } from '../../../src/wire/rpc.js'

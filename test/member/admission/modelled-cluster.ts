@@ -3,7 +3,7 @@
 import type { RequestId } from '../../../src/base/ids.js'
 import { logIndex, memberId, requestId, revision } from '../../../src/base/ids.js'
 import { MemoryBudget } from '../../../src/base/scheduling/memory-budget.js'
-import { ANONYMOUS } from '../../../src/core/auth/authorise.js'
+import { ANONYMOUS } from '../../../src/core/auth/authorize.js'
 import {
   ProposalAdmission,
   type ProposalAdmissionOptions,

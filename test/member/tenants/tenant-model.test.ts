@@ -4,7 +4,7 @@
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { bytesFromText as bytes } from '../../../src/base/bytes/byte-text.js'
-import { ANONYMOUS } from '../../../src/core/auth/authorise.js'
+import { ANONYMOUS } from '../../../src/core/auth/authorize.js'
 import { applyTxn } from '../../../src/core/mvcc/txn/txn-request.js'
 import type { ProposalDone } from '../../../src/member/admission/proposal-admission.js'
 import { Tenants, type TenantsOptions } from '../../../src/member/tenants/tenants.js'

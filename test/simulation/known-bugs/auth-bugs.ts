@@ -48,9 +48,9 @@ export const AUTH_BUGS: readonly KnownBug[] = [
     create: () => ({
       member: (_place, member) => {
         const { machine } = member.state
-        const authorise = member.authorise.bind(member)
-        member.authorise = (caller, asked) =>
-          authorise(
+        const authorize = member.authorize.bind(member)
+        member.authorize = (caller, asked) =>
+          authorize(
             caller,
             asked.operation === 'txn' ? { ...asked, request: withoutNested(asked.request) } : asked,
           )
@@ -58,7 +58,7 @@ export const AUTH_BUGS: readonly KnownBug[] = [
         machine.apply = (entry, nowMs) => {
           if (entry.operation !== 'txn' || entry.header === undefined) return apply(entry, nowMs)
           const asked = { operation: 'txn', request: entry.request } as const
-          const isAllowed = member.authorise(entry.header, asked) === undefined
+          const isAllowed = member.authorize(entry.header, asked) === undefined
           return apply(isAllowed ? asRoot(entry, member) : entry, nowMs)
         }
       },

@@ -2,7 +2,7 @@ import { proposeAllowed } from '../../../src/api/v3/auth/permission-checks.js'
 import { type ErrorCode, errors } from '../../../src/base/errors.js'
 import { leaseId } from '../../../src/base/ids.js'
 import { putCost, txnCost } from '../../../src/core/apply/request-cost.js'
-import { ANONYMOUS, type Caller } from '../../../src/core/auth/authorise.js'
+import { ANONYMOUS, type Caller } from '../../../src/core/auth/authorize.js'
 import { evaluateRange } from '../../../src/core/mvcc/range/range-request.js'
 import type { Member } from '../../../src/member/member.js'
 import type { ProposalOutcome } from '../../../src/member/raft/pending-proposals.js'
@@ -123,7 +123,7 @@ function serveRead(
     const refusal =
       typeof caller === 'string'
         ? caller
-        : member.authorise(caller, { operation: 'range', request })
+        : member.authorize(caller, { operation: 'range', request })
     if (refusal !== undefined) {
       answer({ kind: 'failed', code: refusal })
       return

@@ -1,5 +1,5 @@
 import type { ErrorCode } from '../../../src/base/errors.js'
-import { ANONYMOUS, type Caller } from '../../../src/core/auth/authorise.js'
+import { ANONYMOUS, type Caller } from '../../../src/core/auth/authorize.js'
 import { InternalAuthenticateRequest } from '../../../src/wire/raft-request.js'
 import type { PermissionChecker } from '../checkers/permissions.js'
 import type { SimulatedNode } from '../node.js'

@@ -2,7 +2,7 @@
 
 import { isCallerGone } from '../../../base/caller-gone.js'
 import type { ErrorCode } from '../../../base/errors.js'
-import { ANONYMOUS } from '../../../core/auth/authorise.js'
+import { ANONYMOUS } from '../../../core/auth/authorize.js'
 import { setTimeout } from '../../../platform/timers.js'
 import type { CheckOutcome, HashOutcome, PasswordCaller } from '../../../ports/passwords.js'
 import type { RpcMethod, UnaryCall } from '../../../ports/rpc.js'

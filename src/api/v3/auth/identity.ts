@@ -1,6 +1,6 @@
 /** Identifies the caller by its token, or by the common name of its client certificate. */
 import { createHash } from 'node:crypto'
-import { ANONYMOUS } from '../../../core/auth/authorise.js'
+import { ANONYMOUS } from '../../../core/auth/authorize.js'
 import type { Log } from '../../../ports/log.js'
 import type { CallContext } from '../../../ports/rpc.js'
 import type { Access, Caller } from '../access.js'
@@ -9,7 +9,7 @@ import type { TokenProvider } from '../tokens/token-provider.js'
 import { accessByMemberRules } from './access-rules.js'
 
 export interface IdentityOptions {
-  readonly member: Pick<ServedMember, 'auth' | 'authorise'>
+  readonly member: Pick<ServedMember, 'auth' | 'authorize'>
   readonly tokens: Pick<TokenProvider, 'read'>
   /** Whether the common name of a client's certificate is a user (`--client-cert-auth`). */
   readonly hasCertificateNames: boolean

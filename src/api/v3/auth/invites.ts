@@ -5,7 +5,7 @@
  */
 import type { ErrorCode } from '../../../base/errors.js'
 import { idToHex, type MemberId } from '../../../base/ids.js'
-import type { Caller } from '../../../core/auth/authorise.js'
+import type { Caller } from '../../../core/auth/authorize.js'
 import { type Invite, inviteOf, isExpired, removalUserPrefix } from '../../../core/auth/invite.js'
 import type { ClusterMember } from '../../../core/membership/cluster-member.js'
 import { takesV3Entries } from '../../../core/membership/cluster-version.js'

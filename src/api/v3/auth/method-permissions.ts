@@ -3,7 +3,7 @@
  * state. Other methods are authorized by their handlers, or need no permission.
  */
 import { parseServerUrls } from '../../../base/net/server-url.js'
-import type { GuardedRequest } from '../../../core/auth/authorise.js'
+import type { GuardedRequest } from '../../../core/auth/authorize.js'
 import type { AlarmRequest, LeaseTimeToLiveRequest, MemberAddRequest } from '../../../wire/rpc.js'
 
 const ANY_USER: GuardedRequest = { operation: 'any-user' }

@@ -2,7 +2,7 @@
 
 import { isCallerGone } from '../../../base/caller-gone.js'
 import type { ErrorCode } from '../../../base/errors.js'
-import { ANONYMOUS, type Caller, type GuardedRequest } from '../../../core/auth/authorise.js'
+import { ANONYMOUS, type Caller, type GuardedRequest } from '../../../core/auth/authorize.js'
 import type { CallContext, UnaryCall } from '../../../ports/rpc.js'
 import { type OperationRequest, openOperation } from '../../../wire/raft-envelope.js'
 import { failureWithoutEffect } from '../failures.js'
@@ -23,7 +23,7 @@ export function checkPermission(
 ): ErrorCode | undefined {
   if (!member.auth.isEnabled) return undefined
   const caller = access.authenticate(call)
-  return typeof caller === 'string' ? caller : member.authorise(caller, requested)
+  return typeof caller === 'string' ? caller : member.authorize(caller, requested)
 }
 
 /** The fair-queuing key of a call: its user, or its connection if it has no user. */
@@ -72,7 +72,7 @@ export interface RequestedWrite {
 
 /** Whether the current auth state allows the write. */
 export const isAllowed = ({ member }: Context, { requested, caller }: RequestedWrite): boolean =>
-  !member.auth.isEnabled || member.authorise(caller, requested) === undefined
+  !member.auth.isEnabled || member.authorize(caller, requested) === undefined
 
 /**
  * Runs `proceed` if the write is allowed, and fails the call otherwise. A permission just granted
@@ -103,7 +103,7 @@ export function whenAllowed(
       call.fail(failureWithoutEffect(call, now))
       return
     }
-    const refusal = member.authorise(now, openOperation(operation, kept))
+    const refusal = member.authorize(now, openOperation(operation, kept))
     if (refusal === undefined) proceed(now, kept)
     else call.fail(failureOf(refusal))
   }

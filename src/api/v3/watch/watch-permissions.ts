@@ -1,6 +1,6 @@
 import { bytesFromLatin1 } from '../../../base/bytes/latin1.js'
 import { type ErrorCode, errors } from '../../../base/errors.js'
-import type { Caller, GuardedRequest } from '../../../core/auth/authorise.js'
+import type { Caller, GuardedRequest } from '../../../core/auth/authorize.js'
 import { keyRange } from '../../../core/auth/key-ranges.js'
 import type { AccountHandle } from '../../../core/auth/v3-auth-state.js'
 import type { CallContext, RpcFailure, StreamCall } from '../../../ports/rpc.js'
@@ -63,7 +63,7 @@ export function watchPermissions(
       }
       const caller = access.authenticate(call)
       if (typeof caller === 'string') return reasonOf(caller)
-      const refusal = member.authorise(caller, watchOf(key, end))
+      const refusal = member.authorize(caller, watchOf(key, end))
       if (refusal === undefined) remember(caller)
       return reasonOf(refusal)
     },

@@ -21,7 +21,7 @@ test('disabling auth, changing the password or deleting the user invalidates a s
   auth.enable()
   const caller = { username: 'ann', authRevision: auth.revision }
   const { authenticate } = accessByIdentity({
-    member: { auth, authorise: () => undefined },
+    member: { auth, authorize: () => undefined },
     hasCertificateNames: false,
     tokens: { read: () => ({ kind: 'caller', caller }) },
   })
@@ -46,7 +46,7 @@ test('an invalid token is logged by its fingerprint, as in etcd', () => {
   const lines: unknown[] = []
   const warn = (message: string, fields?: object) => void lines.push([message, fields])
   const { authenticate } = accessByIdentity({
-    member: { auth: { isEnabled: true } as V3AuthState, authorise: () => undefined },
+    member: { auth: { isEnabled: true } as V3AuthState, authorize: () => undefined },
     hasCertificateNames: false,
     tokens: { read: () => ({ kind: 'invalid' }) },
     log: { warn } as unknown as Log,

@@ -2,7 +2,7 @@
 // catches up only when the test lets it.
 import { expect, test } from 'vitest'
 import { proposeAllowed } from '../../../../src/api/v3/auth/permission-checks.js'
-import { ANONYMOUS } from '../../../../src/core/auth/authorise.js'
+import { ANONYMOUS } from '../../../../src/core/auth/authorize.js'
 import { PutRequest, PutResponse } from '../../../../src/wire/rpc.js'
 import { PlayedCall } from '../played-call.js'
 
@@ -12,7 +12,7 @@ test('denied requests count as pending reads of their size until the second chec
   const waiting: (() => void)[] = []
   const member = {
     auth: { isEnabled: true },
-    authorise: () => 'PERMISSION_DENIED',
+    authorize: () => 'PERMISSION_DENIED',
     linearize: (done: (failure?: string) => void, _nowMs: unknown, bytes: number) =>
       (waiting.length + 1) * bytes > 64 * MEGABYTE ? done('TOO_MANY_REQUESTS') : waiting.push(done),
   }
@@ -46,7 +46,7 @@ test('a request that is cancelled before the second check is not proposed', () =
   let refusal: string | undefined = 'PERMISSION_DENIED'
   const member = {
     auth: { isEnabled: true },
-    authorise: () => refusal,
+    authorize: () => refusal,
     linearize: (done: (failure: undefined) => void) => waiting.push(() => done(undefined)),
     propose: (operation: unknown) => proposed.push(operation),
   }

@@ -40,7 +40,7 @@ function cluster(username = 'ann', hash = 'first', followerHash = hash) {
     deleteAuth: (bucket, key) => rows.delete(`${bucket} ${key}`),
   })
   const ignored = { putAuth: () => undefined, deleteAuth: () => undefined }
-  const member = { auth: new V3AuthState(ignored), authorise: () => undefined }
+  const member = { auth: new V3AuthState(ignored), authorize: () => undefined }
   /** A change that the follower applies from the Raft log. */
   const apply = (change: Change): void => {
     change(leader)

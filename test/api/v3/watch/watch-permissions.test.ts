@@ -18,7 +18,7 @@ function refusalOf(isAhead: boolean): RpcFailure | undefined {
     },
     member: {
       auth: { isEnabled: true },
-      authorise: () => undefined,
+      authorize: () => undefined,
       linearize: (done: (failure: undefined) => void) => {
         isInStep = true
         done(undefined)
@@ -49,7 +49,7 @@ test('a watch does not pass to a recreated user with the same name', () => {
   auth.enable()
   const context = {
     access: { authenticate: () => ({ username: 'ann', authRevision: auth.revision }) },
-    member: { auth, authorise: () => undefined },
+    member: { auth, authorize: () => undefined },
   } as unknown as Pick<ServiceContext, 'access' | 'member'>
   const permissions = watchPermissions(context, {} as StreamCall<unknown>)
   expect(permissions.mayWatch('a', '')).toBeUndefined()

@@ -3,7 +3,7 @@
 // run uses a million.
 import { expect, test } from 'vitest'
 import { leaseId } from '../../../src/base/ids.js'
-import { authorise, type GuardedRequest } from '../../../src/core/auth/authorise.js'
+import { authorize, type GuardedRequest } from '../../../src/core/auth/authorize.js'
 import { V3AuthState } from '../../../src/core/auth/v3-auth-state.js'
 import type { Permission } from '../../../src/wire/mvccpb.js'
 import * as rpc from '../../../src/wire/rpc.js'
@@ -189,11 +189,11 @@ test('authorization of random requests matches a brute-force check', () => {
       const isRange = needs.every(({ key, end }) => end === '' || end === '\0' || key < end)
       if (!isRange) continue
       const expected = needs.every((need) => world.has(need)) ? undefined : 'PERMISSION_DENIED'
-      if (authorise(state, caller, asked) !== expected)
+      if (authorize(state, caller, asked) !== expected)
         expect.fail(
           `seed ${seed}, request ${at}: expected ${expected} for ${JSON.stringify(needs)}`,
         )
-      if (authorise(state, { ...caller, username: 'root' }, asked) !== undefined)
+      if (authorize(state, { ...caller, username: 'root' }, asked) !== undefined)
         expect.fail(`seed ${seed}, request ${at}: root is refused`)
       if (expected === undefined) allowed++
       else denied++

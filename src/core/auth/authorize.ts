@@ -50,7 +50,7 @@ export type GuardedRequest =
   | { readonly operation: 'any-admin' }
 
 /** Returns the error for an unauthorized request; undefined if it is allowed. */
-export function authorise(
+export function authorize(
   state: GuardedState,
   caller: Caller,
   guarded: GuardedRequest,
@@ -123,10 +123,10 @@ export function authorise(
 }
 
 /**
- * Like `authorise`, for an entry that is being applied. Members propose some kinds of entries on
+ * Like `authorize`, for an entry that is being applied. Members propose some kinds of entries on
  * their own behalf, so callers of those kinds are checked only before the proposal.
  */
-export function authoriseEntry(state: GuardedState, entry: V3Request): ErrorCode | undefined {
+export function authorizeEntry(state: GuardedState, entry: V3Request): ErrorCode | undefined {
   if (!state.auth.isEnabled) return undefined
   const caller = entry.header ?? ANONYMOUS
   switch (entry.operation) {
@@ -141,7 +141,7 @@ export function authoriseEntry(state: GuardedState, entry: V3Request): ErrorCode
     case 'leaseRevoke':
       return checkLease(state, caller, entry.request.ID, 'write')
     default:
-      return authorise(state, caller, entry)
+      return authorize(state, caller, entry)
   }
 }
 

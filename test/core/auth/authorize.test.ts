@@ -5,11 +5,11 @@ import { beforeEach, expect, test } from 'vitest'
 import { leaseId, requestId } from '../../../src/base/ids.js'
 import {
   ANONYMOUS,
-  authorise,
-  authoriseEntry,
+  authorize,
+  authorizeEntry,
   type GuardedRequest,
   type GuardedState,
-} from '../../../src/core/auth/authorise.js'
+} from '../../../src/core/auth/authorize.js'
 import { V3AuthState } from '../../../src/core/auth/v3-auth-state.js'
 import { type Operation, openOperation, type V3Request } from '../../../src/wire/raft-envelope.js'
 import * as rpc from '../../../src/wire/rpc.js'
@@ -48,7 +48,7 @@ const told = (asked: GuardedRequest): string =>
     .map((username) =>
       username === '' ? ANONYMOUS : { username, authRevision: state.auth.revision },
     )
-    .map((caller) => authorise(state, caller, asked) ?? 'ok')
+    .map((caller) => authorize(state, caller, asked) ?? 'ok')
     .join(' ')
 
 const byName = (operation: Operation): GuardedRequest => openOperation(operation, new Uint8Array())
@@ -144,9 +144,9 @@ test('revoking a lease requires write permission for its keys, also in a Raft en
   const header = { ID: requestId(1n), username: 'ann', authRevision: state.auth.revision }
   const request = { ID: LEASE }
   const entry = { kind: 'v3', id: header.ID, header, operation: 'leaseRevoke', request } as const
-  expect(authoriseEntry(state, entry)).toBeUndefined()
+  expect(authorizeEntry(state, entry)).toBeUndefined()
   leased = ['b']
-  expect(authoriseEntry(state, entry)).toBe('PERMISSION_DENIED')
+  expect(authorizeEntry(state, entry)).toBe('PERMISSION_DENIED')
 })
 
 test('Authenticate and AuthStatus need no credentials', () => {
@@ -158,7 +158,7 @@ test('Authenticate and AuthStatus need no credentials', () => {
 test('a caller with an old auth revision gets AUTH_OLD_REVISION', () => {
   const request = rpc.RangeRequest.create({ key })
   const caller = { username: 'ann', authRevision: state.auth.revision - 1 }
-  expect(authorise(state, caller, { operation: 'range', request })).toBe('AUTH_OLD_REVISION')
+  expect(authorize(state, caller, { operation: 'range', request })).toBe('AUTH_OLD_REVISION')
   state.auth.disable()
   expect(told({ operation: 'range', request })).toBe('ok ok ok ok')
 })
@@ -175,11 +175,11 @@ test("a member's internal entries are authorized without a user", () => {
     ...(['alarm', 'clusterMemberAttrSet', 'clusterVersionSet', 'compaction'] as const),
     ...(['downgradeInfoSet', 'leaseCheckpoint', 'leaseGrant'] as const),
   ])
-    expect(authoriseEntry(state, entry(operation)), operation).toBeUndefined()
-  expect(authoriseEntry(state, entry('leaseRevoke'))).toBe('USER_EMPTY')
-  expect(authoriseEntry(state, entry('leaseRevoke', 'root'))).toBeUndefined()
-  expect(authoriseEntry(state, { ...entry('put'), header: undefined } as V3Request)).toBe(
+    expect(authorizeEntry(state, entry(operation)), operation).toBeUndefined()
+  expect(authorizeEntry(state, entry('leaseRevoke'))).toBe('USER_EMPTY')
+  expect(authorizeEntry(state, entry('leaseRevoke', 'root'))).toBeUndefined()
+  expect(authorizeEntry(state, { ...entry('put'), header: undefined } as V3Request)).toBe(
     'USER_EMPTY',
   )
-  expect(authoriseEntry(state, entry('authUserAdd', 'ann'))).toBe('PERMISSION_DENIED')
+  expect(authorizeEntry(state, entry('authUserAdd', 'ann'))).toBe('PERMISSION_DENIED')
 })
