@@ -58,7 +58,7 @@ const otherSuites = [
   'test/simulation/**',
   'test/crash/**',
   'test/release/**',
-  'test/places/**',
+  'test/packaging/**',
   'test/browsers/**',
   'test/tidy.test.ts',
 ]
@@ -159,9 +159,9 @@ export default defineConfig({
         test: {
           ...node,
           ...retryOnTimeout,
-          name: 'places',
+          name: 'packaging',
           env: {},
-          include: ['test/places/**/*.test.ts'],
+          include: ['test/packaging/**/*.test.ts'],
           fileParallelism: false,
         },
       },

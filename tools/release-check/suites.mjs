@@ -73,7 +73,7 @@ const EXCLUSIVE = [
     name: 'packages',
     minutes: 2,
     needs: ['root', 'systemd-nspawn', 'mmdebstrap', '/usr/bin/etcd'],
-    command: vitest('places', 'test/places/{archive,git-url,debian-package}.test.ts'),
+    command: vitest('packaging', 'test/packaging/{archive,git-url,debian-package}.test.ts'),
   },
 ]
 
@@ -117,7 +117,7 @@ const SHARED = [
       '/usr/bin/etcd',
       '/usr/bin/etcdctl',
     ],
-    command: vitest('places', 'test/places/docker'),
+    command: vitest('packaging', 'test/packaging/docker'),
   },
   {
     name: 'unit',
@@ -134,13 +134,13 @@ const SHARED = [
       '/usr/aarch64-linux-gnu/lib/libstdc++.so.6',
       '/usr/aarch64-linux-gnu/lib/libatomic.so.1',
     ],
-    command: vitest('places', 'test/places/arm64.test.ts'),
+    command: vitest('packaging', 'test/packaging/arm64.test.ts'),
   },
   {
     name: 'windows',
     minutes: 4,
     needs: ['wine', 'wineserver', 'ld', 'git'],
-    command: vitest('places', 'test/places/windows.test.ts'),
+    command: vitest('packaging', 'test/packaging/windows.test.ts'),
   },
 ]
 
@@ -210,7 +210,7 @@ const OPTIONAL = [
     name: 'places',
     minutes: 15,
     needs: [...CONTAINERS, 'systemd-nspawn', 'etcd'],
-    command: vitest('places', "--exclude '**/{arm64,docker,windows}.test.ts'"),
+    command: vitest('packaging', "--exclude '**/{arm64,docker,windows}.test.ts'"),
   },
   {
     name: 'kubernetes',

@@ -39,7 +39,7 @@ const archiveOf = (name: string) => join(ARCHIVES, `${name.replaceAll(/[/:]/g, '
 async function build(name: string, checkout: string, options: readonly string[]): Promise<Image> {
   const archive = archiveOf(name)
   if (process.env.KUBE_REUSE_IMAGES === 'true' && existsSync(archive)) return { name, archive }
-  const script = join(ROOT, 'test', 'places', 'support', 'image.sh')
+  const script = join(ROOT, 'test', 'packaging', 'support', 'image.sh')
   await run(script, [STORAGE, checkout, '--tag', name, ...options])
   const env = {
     CONTAINERS_CONF: join(STORAGE, 'containers.conf'),

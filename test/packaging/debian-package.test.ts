@@ -1,5 +1,5 @@
 // Goal: the Debian package keeps the cluster, settings and service through every package operation.
-// Method: test/places/support/debian-steps.sh installs it under a real systemd, over Debian's
+// Method: test/packaging/support/debian-steps.sh installs it under a real systemd, over Debian's
 // etcd-server with data.
 import { type ExecFileSyncOptionsWithStringEncoding, execFileSync } from 'node:child_process'
 import { existsSync, mkdirSync, mkdtempSync, rmSync } from 'node:fs'

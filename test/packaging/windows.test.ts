@@ -204,7 +204,9 @@ test('a saved snapshot and a scheduled backup can be restored', async () => {
 })
 
 test('Etcd.start and TestCluster work, and a write is flushed before it is acknowledged', async () => {
-  expect(await wine.run('node', 'test\\places\\support\\embedded-members.cjs')).toContain('passed')
+  expect(await wine.run('node', 'test\\packaging\\support\\embedded-members.cjs')).toContain(
+    'passed',
+  )
 })
 
 test('a Unix socket is rejected with the reason', async () => {

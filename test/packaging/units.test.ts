@@ -1,5 +1,5 @@
 // Goal: under a unit that was written for etcd, this server serves the same data or names the
-// setting to change. Method: test/places/support/unit-steps.sh under a real systemd.
+// setting to change. Method: test/packaging/support/unit-steps.sh under a real systemd.
 import { execFileSync } from 'node:child_process'
 import { existsSync, mkdirSync, mkdtempSync, rmSync } from 'node:fs'
 import { join, resolve } from 'node:path'
