@@ -58,6 +58,7 @@ const otherSuites = [
   'test/simulation/**',
   'test/crash/**',
   'test/release/**',
+  'test/memory/**',
   'test/packaging/**',
   'test/browsers/**',
   'test/tidy.test.ts',
@@ -152,6 +153,15 @@ export default defineConfig({
           ...retryOnTimeout,
           name: 'release',
           include: ['test/release/**/*.test.ts'],
+          testTimeout: 600_000,
+        },
+      },
+      {
+        test: {
+          ...node,
+          ...retryOnTimeout,
+          name: 'memory',
+          include: ['test/memory/**/*.test.ts'],
           testTimeout: 600_000,
         },
       },

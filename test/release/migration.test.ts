@@ -18,7 +18,7 @@ import { logsOnFailure } from '../interop/support/logs-on-failure.js'
 import { MemberProcess } from '../interop/support/member-process.js'
 import { describeWith } from '../interop/support/requirements.js'
 import { pause, until } from '../interop/support/until.js'
-import { MemoryGroup, whyNoMemoryGroup } from './support/memory-group.js'
+import { MemoryGroup, whyNoMemoryGroup } from '../memory/support/memory-group.js'
 
 const RELEASE = 'released-0.9.0'
 const MEGABYTES = Number(process.env.MIGRATION_MEGABYTES ?? 24)

@@ -12,7 +12,7 @@ import { existsSync, readFileSync } from 'node:fs'
 const vitest = (project, files = '') =>
   `vitest run --reporter=verbose --project ${project} ${files} "$@"`
 const faults = vitest('crash', 'test/crash/faults.test.ts')
-const smallMemory = vitest('release', 'test/release/small-memory.test.ts')
+const smallMemory = vitest('memory', 'test/memory/small-memory.test.ts')
 /** The manual asks for 256 MiB if values have hundreds of kilobytes. Long rounds of such values would fill the quota. */
 const memory = (rounds) => `export MEMORY_CGROUP=required SMALL_MEMORY_ROUNDS=${rounds}
   SMALL_MEMORY_MEBIBYTES=128,256 SMALL_MEMORY_LOAD_MS=20000 ${smallMemory} &&
@@ -56,13 +56,13 @@ const EXCLUSIVE = [
     name: 'floods',
     minutes: 1,
     needs: MEMORY_CGROUP,
-    command: `MEMORY_CGROUP=required FLOOD_FACTOR=10 ${vitest('release', 'test/release/floods-in-little-memory.test.ts')}`,
+    command: `MEMORY_CGROUP=required FLOOD_FACTOR=10 ${vitest('memory', 'test/memory/floods-in-little-memory.test.ts')}`,
   },
   {
     name: 'watches',
     minutes: 22,
     needs: MEMORY_CGROUP,
-    command: `MEMORY_CGROUP=required ${vitest('release', '--maxWorkers=1 test/release/{deletion,watches}-in-little-memory.test.ts')}`,
+    command: `MEMORY_CGROUP=required ${vitest('memory', '--maxWorkers=1 test/memory/{deletion,watches}-in-little-memory.test.ts')}`,
   },
   {
     name: 'installation',
@@ -95,7 +95,7 @@ const SHARED = [
     name: 'upgrades',
     minutes: 8,
     needs: ETCD,
-    command: `${BUILD_RELEASES} && ${vitest('release', "--exclude '**/*memory*.test.ts'")}`,
+    command: `${BUILD_RELEASES} && ${vitest('release')}`,
   },
   {
     name: 'slow-interop',

@@ -4,7 +4,7 @@
 import { expect, onTestFinished, test } from 'vitest'
 import { connect } from '../../../src/client/simple-client.js'
 import { MemberMetrics } from '../../../src/diagnosis/member-metrics.js'
-import { update } from '../../release/support/update-load.js'
+import { update } from '../../memory/support/update-load.js'
 import { Cluster } from '../support/cluster.js'
 import type { MemberKind, MemberOptions } from '../support/member-process.js'
 import { describeWith } from '../support/requirements.js'
