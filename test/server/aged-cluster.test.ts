@@ -6,20 +6,19 @@
 import { mkdtempSync, readdirSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { expect, onTestFinished, test, vi } from 'vitest'
+import { expect, onTestFinished, test } from 'vitest'
 import { groupBackupFiles } from '../../src/backup/file-names.js'
 import type { Etcd } from '../../src/server/etcd.js'
 import { run } from '../cmd/etcdutl/offline.js'
 import { call, Members } from '../crash/corruption/members.js'
 import { createAgedDirectory } from '../support/aged-data.mjs'
+import { eventually } from '../support/until.js'
 
 const BOUNDARY = 2 ** 32
 const AGE = { revision: BOUNDARY - 20, index: BOUNDARY - 40 }
 const WRITES = 60
 const NAMES = ['a', 'b', 'c']
 
-const eventually = <Result>(check: () => Result | Promise<Result>) =>
-  vi.waitFor(check, { timeout: 60_000, interval: 50 })
 const clientOf = (member: Etcd) => member.client({ timeoutMs: 60_000 })
 
 async function setup() {

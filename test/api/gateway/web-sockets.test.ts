@@ -12,6 +12,7 @@ import { MemoryAccount } from '../../../src/base/scheduling/memory-account.js'
 import { MemoryBudget } from '../../../src/base/scheduling/memory-budget.js'
 import { RequestMemory } from '../../../src/net/http1/request/request-memory.js'
 import { OPCODE, WebSocketClient } from '../../interop/support/clients/web-socket.js'
+import { until } from '../../support/until.js'
 
 const MESSAGE_BYTES_MAX = 100_000
 const LINE = 'x'.repeat(MESSAGE_BYTES_MAX)
@@ -44,10 +45,6 @@ afterEach(() => {
   socket.destroy()
   server.close()
 })
-
-async function until(isDone: () => boolean): Promise<void> {
-  while (!isDone()) await new Promise(setImmediate)
-}
 
 type Send = (client: WebSocketClient) => void
 

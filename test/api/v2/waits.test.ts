@@ -7,6 +7,7 @@ import { afterEach, beforeEach, describe, expect, test } from 'vitest'
 import { WATCHER_QUEUE_MAX } from '../../../src/core/v2store/watcher-hub.js'
 import { createLocalServer, type LocalServer } from './local-server.js'
 import { createStore } from './local-source.js'
+import { until } from '../../support/until.js'
 
 let server: LocalServer
 let port: number
@@ -39,10 +40,6 @@ async function textOf(response: IncomingMessage): Promise<string> {
 
 const set = (key: string, value: string): void => {
   server.source.current.set({ path: `/1/${key}`, nowMs: 0, value, isDirectory: false })
-}
-
-async function until(condition: () => boolean): Promise<void> {
-  while (!condition()) await new Promise((resolve) => setTimeout(resolve, 5))
 }
 
 describe('a v2 watch', () => {

@@ -9,9 +9,10 @@ import type { AddressInfo } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join, resolve } from 'node:path'
 import { text } from 'node:stream/consumers'
-import { afterAll, beforeAll, expect, test, vi } from 'vitest'
+import { afterAll, beforeAll, expect, test } from 'vitest'
 import { METHODS, type SimpleClient } from '../../../src/client/index.js'
 import { TestCluster } from '../../../src/index.js'
+import { eventually } from '../../support/until.js'
 
 const EXAMPLES = resolve(import.meta.dirname, '../../../examples/uses')
 const TTL_SECONDS = 6
@@ -22,10 +23,8 @@ let directory: string
 const children: ChildProcess[] = []
 const servers: Server[] = []
 
-const until = <Value>(check: () => Value | Promise<Value>): Promise<Value> =>
-  vi.waitFor(check, { timeout: 60_000, interval: 50 })
 const untilCount = (prefix: string, count: number): Promise<void> =>
-  until(async () => expect(await etcd.count({ prefix })).toBe(count))
+  eventually(async () => expect(await etcd.count({ prefix })).toBe(count))
 const linesOf = (name: string): string[] => {
   const file = join(directory, name)
   return existsSync(file) ? readFileSync(file, 'utf8').split('\n').slice(0, -1) : []
@@ -51,7 +50,7 @@ function run(program: string, ...words: string[]) {
   return {
     exited,
     output: () => output,
-    prints: (part: string) => until(() => expect(output).toContain(part)),
+    prints: (part: string) => eventually(() => expect(output).toContain(part)),
     signal: (name: NodeJS.Signals) => {
       child.kill(name)
       return exited
@@ -111,7 +110,7 @@ const queue: Scenario = async (disruption) => {
   writeFileSync(join(directory, 'task'), script, { mode: 0o755 })
   const workers = [run('queue', 'work', 'q', './task'), run('queue', 'work', 'q', './task')]
   expect(await run('queue', 'add', 'q', 'slow').exited).toBe(0)
-  await until(() => expect(linesOf('runs')).toEqual(['slow']))
+  await eventually(() => expect(linesOf('runs')).toEqual(['slow']))
   await disruption()
   touch('queue.go')
   await untilCount('queues/q/', 0)
@@ -125,7 +124,7 @@ const queue: Scenario = async (disruption) => {
       { put: '00', value: 'endless' },
     ],
   })
-  await until(() => expect(linesOf('runs')).toEqual(['slow', 'failing', 'endless']))
+  await eventually(() => expect(linesOf('runs')).toEqual(['slow', 'failing', 'endless']))
   expect(await workers[1]?.signal('SIGTERM')).toBe(0)
   expect((await tasks.list({ prefix: '' })).map(({ value }) => value)).toEqual([
     'endless',
@@ -173,7 +172,7 @@ const configuration: Scenario = async (disruption) => {
   const revision = await etcd.put('settings/size', '8')
   await etcd.rpc.call(METHODS.compact, { revision: revision as never })
   void program.signal('SIGCONT')
-  await until(() => expect(settings()).toEqual({ size: '8' }))
+  await eventually(() => expect(settings()).toEqual({ size: '8' }))
   expect(await program.signal('SIGTERM')).toBe(0)
   expect(program.output()).not.toContain('wrote 2 settings')
 }
@@ -197,12 +196,12 @@ const discovery: Scenario = async (disruption) => {
       const request = get({ host: '127.0.0.1', port, path, agent: false })
       request.on('response', (response) => done(text(response))).on('error', fail)
     })
-  const responds = (body: string) => until(async () => expect(await ask('/page')).toBe(body))
+  const responds = (body: string) => eventually(async () => expect(await ask('/page')).toBe(body))
   await responds('registered /page')
   expect(await ask(`//${other}/`)).toBe(`registered //${other}/`)
   expect(await ask(`http://${other}/`)).toBe('the request target must be a path\n')
   const slow = ask('/slow')
-  await until(() => expect(finishSlow).toBeDefined())
+  await eventually(() => expect(finishSlow).toBeDefined())
   await disruption()
   expect(registration.output()).toBe(`registered services/web/${service}\n`)
   status = 500
@@ -235,8 +234,8 @@ async function disrupt(): Promise<void> {
   }
   await cluster.stopMember(2)
   // Once this lease has expired, so has every older one that was not renewed.
-  const { ID } = await until(() => etcd.rpc.call(METHODS.leaseGrant, { TTL: TTL_SECONDS }))
-  await until(() => etcd.put('canary', '', { lease: ID }))
+  const { ID } = await eventually(() => etcd.rpc.call(METHODS.leaseGrant, { TTL: TTL_SECONDS }))
+  await eventually(() => etcd.put('canary', '', { lease: ID }))
   await untilCount('canary', 0)
 }
 

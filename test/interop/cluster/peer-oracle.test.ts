@@ -24,10 +24,10 @@ import {
   message,
   startMember,
   type TestMember,
-  until as untilWithin,
 } from '../../net/peer/cluster.js'
 import { endingOf } from '../support/member-process.js'
 import { freePort } from '../support/ports.js'
+import { until as untilWithin } from '../../support/until.js'
 
 const ETCD = '/usr/bin/etcd'
 const isPresent = existsSync(ETCD)
@@ -37,7 +37,7 @@ const TOKEN = 'peer-oracle'
 const calls = { dialTimeoutMs: 10_000, timeoutMs: 10_000 }
 /** The timeout for expected events, generous for a busy machine. */
 const WAIT_MAX_MS = 20_000
-const until = (condition: () => boolean): Promise<void> => untilWithin(condition, WAIT_MAX_MS)
+const until = (condition: () => boolean): Promise<void> => untilWithin(condition, { withinMs: WAIT_MAX_MS })
 
 const idOf = (url: string): MemberId => memberId(sha1Id(Buffer.from(url + TOKEN)))
 

@@ -11,6 +11,7 @@ import { SnapshotFile, WalRecord } from '../../../src/wire/disk-messages.js'
 import { Entry, Snapshot } from '../../../src/wire/raftpb.js'
 import { firstDifference, makeReads, replay, savedText } from '../../core/v2store/replay.js'
 import { freePort } from '../support/ports.js'
+import { until } from '../../support/until.js'
 
 const BINARY = '/usr/bin/etcd'
 const hasBinary = existsSync(BINARY)
@@ -19,14 +20,7 @@ const golden = join(import.meta.dirname, '../../golden/v2store')
 
 const pause = (ms: number): Promise<void> => new Promise((resolve) => setTimeout(resolve, ms))
 
-async function waitFor<T>(probe: () => Promise<T | undefined> | T | undefined): Promise<T> {
-  for (let attempt = 0; attempt < 150; attempt++) {
-    const found = await probe()
-    if (found !== undefined) return found
-    await pause(100)
-  }
-  throw new Error('waited 15 s in vain')
-}
+const POLLING = { withinMs: 30_000, intervalMs: 100 }
 
 /** The entries of the only segment of a young WAL. */
 function readEntries(directory: string): readonly Entry[] {
@@ -68,10 +62,10 @@ async function withEtcd(
   )
   const ended = new Promise((resolve) => child.once('exit', resolve))
   try {
-    await waitFor(async () => {
+    await until(async () => {
       const health = await fetch(`${url}/health`).catch(() => undefined)
-      return health?.status === 200 ? true : undefined
-    })
+      return health?.status === 200
+    }, POLLING)
     await work(url, peerUrl)
   } finally {
     child.kill('SIGTERM')
@@ -110,10 +104,10 @@ async function run(url: string): Promise<void> {
     const body = form === undefined ? null : new URLSearchParams(form)
     await (await fetch(`${url}/v2/keys${path}`, { method, body })).text()
   }
-  await waitFor(async () => {
+  await until(async () => {
     const answer = await fetch(`${url}/v2/keys/short`)
-    return answer.status === 404 ? true : undefined
-  })
+    return answer.status === 404
+  }, POLLING)
   for (let at = 0; at < 12; at++) {
     const body = new URLSearchParams({ value: String(at) })
     await (await fetch(`${url}/v2/keys/fill/${at % 5}`, { method: 'PUT', body })).text()

@@ -15,6 +15,7 @@ import {
   type RunningServer,
   startEchoServer,
 } from './echo-service.js'
+import { until } from '../../support/until.js'
 
 let server: RunningServer
 let client: Client
@@ -65,10 +66,6 @@ const count = (request: NoteValue, on: Client = client): ClientReadableStream<No
 const chat = (on: Client = client): ClientDuplexStream<NoteValue, NoteValue> => {
   const method = path('Chat')
   return on.makeBidiStreamRequest(method.path, method.requestSerialize, method.responseDeserialize)
-}
-
-async function until(condition: () => boolean): Promise<void> {
-  while (!condition()) await new Promise((resolve) => setTimeout(resolve, 5))
 }
 
 const failure = (promise: Promise<unknown>): Promise<ServiceError> =>

@@ -7,6 +7,7 @@ import { afterEach, beforeEach, expect, test } from 'vitest'
 import { HealthService } from '../../../src/net/grpc/health.js'
 import { reflectionMethods } from '../../../src/net/grpc/reflection.js'
 import { type RunningServer, startEchoServer } from './echo-service.js'
+import { until } from '../../support/until.js'
 
 const tool = new URL('../../../tools/build/descriptors.mjs', import.meta.url).href
 const { describeServices } = (await import(tool)) as { describeServices(directory: string): object }
@@ -98,15 +99,12 @@ test('Watch sends the status now and after each change', async () => {
   const watch = healthClient().Watch({ service: 'a.B' })
   const seen: string[] = []
   watch.on('error', () => {})
-  const until = async (count: number): Promise<void> => {
-    while (seen.length < count) await new Promise((resolve) => setTimeout(resolve, 5))
-  }
   watch.on('data', (value: { status: string }) => seen.push(value.status))
-  await until(1)
+  await until(() => seen.length >= 1)
   health.setStatus('a.B', 'SERVING')
   health.setStatus('a.B', 'SERVING')
   health.setStatus('a.B', 'NOT_SERVING')
-  await until(3)
+  await until(() => seen.length >= 3)
   expect(seen).toEqual(['SERVICE_UNKNOWN', 'SERVING', 'NOT_SERVING'])
   watch.cancel()
 })

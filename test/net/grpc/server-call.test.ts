@@ -18,6 +18,7 @@ import { CallRelay } from '../../../src/server/workers/call-relay.js'
 import type { Codec } from '../../../src/wire/codec.js'
 import { linkPair } from '../../server/workers/link-pair.js'
 import { Note, type NoteValue, startEchoServer } from './echo-service.js'
+import { until } from '../../support/until.js'
 
 type Called = CalledMethod<NoteValue, NoteValue>
 type Stream = ClientStream<NoteValue, NoteValue>
@@ -182,10 +183,6 @@ function recordingServer(): Server {
     handled: ({ path }, status) => void (path === PING.path || statuses.push(status)),
   }
   return { methods, observer, onError: (error) => errors.push(error) }
-}
-
-async function until(isDone: () => boolean): Promise<void> {
-  while (!isDone()) await new Promise((resolve) => setTimeout(resolve, 1))
 }
 
 async function readAll(stream: Stream): Promise<NoteValue[]> {

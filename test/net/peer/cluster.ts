@@ -10,6 +10,7 @@ import { PeerTransport } from '../../../src/net/peer/peer-transport.js'
 import type { Log, LogFields } from '../../../src/ports/log.js'
 import type { PeerEvents } from '../../../src/ports/peer-network.js'
 import { type Encodable, Message } from './messages.js'
+import { until as untilWithin } from '../../support/until.js'
 
 export const CLUSTER = clusterId(0xabcdef0123456789n)
 
@@ -192,13 +193,9 @@ export function attachedStreams(member: TestMember): number {
   ).length
 }
 
-export async function until(condition: () => boolean, limitMs = 15_000): Promise<void> {
-  const end = performance.now() + limitMs
-  while (!condition()) {
-    if (performance.now() > end) throw new Error(`not reached in ${limitMs} ms: ${condition}`)
-    await new Promise((resolve) => setTimeout(resolve, 2))
-  }
-}
+/** Waits at most 15 s for `condition`. */
+export const until = (condition: () => boolean): Promise<void> =>
+  untilWithin(condition, { withinMs: 15_000 })
 
 export function message(init: Encodable): Message {
   return Message.create(init)

@@ -15,6 +15,7 @@ import type { Etcd, EtcdOptions } from '../../../src/server/etcd.js'
 import { EtcdServer } from '../../../src/server/etcd-server.js'
 import { CallsRequest, CallsResponse } from '../../../src/wire/capturepb.js'
 import { Members } from '../../crash/corruption/members.js'
+import { eventually } from '../../support/until.js'
 
 const NAMES = ['a', 'b', 'c']
 const ROOT = { user: 'root', password: 'secret' }
@@ -44,8 +45,6 @@ afterEach(async () => {
   vi.unstubAllEnvs()
 })
 
-const eventually = <Result>(check: () => Result | Promise<Result>) =>
-  vi.waitFor(check, { timeout: 60_000, interval: 100 })
 const ignore = (): void => undefined
 
 const start = (name: string, options: EtcdOptions = {}) =>

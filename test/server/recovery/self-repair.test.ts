@@ -26,6 +26,7 @@ import { engineKey, WHOLE_RANGE } from '../../../src/store/backend/buckets.js'
 import { run } from '../../cmd/etcdutl/offline.js'
 import { call, contentsOf, Members } from '../../crash/corruption/members.js'
 import { purgeWalOf } from './purge-wal.js'
+import { eventually } from '../../support/until.js'
 
 vi.setConfig({ testTimeout: 120_000 })
 
@@ -49,8 +50,6 @@ afterEach(async () => {
   vi.unstubAllEnvs()
 })
 
-const eventually = <Result>(check: () => Result | Promise<Result>) =>
-  vi.waitFor(check, { timeout: 60_000, interval: 50 })
 const pathOf = (name: string, ...names: string[]) => join(members.dataDir(name), 'member', ...names)
 const hasLogged = (text: string) => eventually(() => expect(members.logged.join()).toContain(text))
 const idOf = async (member: Etcd) => (await call(member, 'maintenance/status')).header.member_id

@@ -17,6 +17,7 @@ import {
   startEchoServer,
 } from '../../net/grpc/echo-service.js'
 import { linkPair } from './link-pair.js'
+import { until } from '../../support/until.js'
 
 const called = (name: string) => ({
   path: `/test.Echo/${name}`,
@@ -68,10 +69,6 @@ async function countsOf(responses: AsyncIterable<NoteValue>): Promise<(number | 
   const counts: (number | undefined)[] = []
   for await (const { count } of responses) counts.push(count)
   return counts
-}
-
-async function until(isDone: () => boolean): Promise<void> {
-  while (!isDone()) await new Promise((resolve) => setImmediate(resolve))
 }
 
 test('unary calls relay responses, metadata and errors', async () => {

@@ -11,6 +11,7 @@ import type { FilesOfLevel } from '../../../../src/platform/leveldb/binding/tabl
 import { LevelEngines } from '../../../../src/platform/leveldb/level-engines.js'
 import type { EngineEntry, EngineIterator } from '../../../../src/ports/key-value-engine.js'
 import { completed, given, openNamed } from '../../../contract/key-value-engine.contract.js'
+import { until } from '../../../support/until.js'
 
 const TMP = join(import.meta.dirname, '../../../../.tmp')
 const TABLE_BYTES = 1024 * 1024
@@ -57,10 +58,6 @@ async function writeTable(changes: Readonly<Record<string, Uint8Array | undefine
 }
 
 const tables = (): string => database.getProperty('leveldb.sstables')
-
-async function until(isSo: () => boolean): Promise<void> {
-  while (!isSo()) await new Promise((resolve) => setTimeout(resolve, 5))
-}
 
 /**
  * Deletes the key while the iterators from `read` are open, and compacts the deletion into level 1.
