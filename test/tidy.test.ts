@@ -97,6 +97,8 @@ describe('the checks', () => {
     ['core/raft/a.ts', 'const now = Date.now()', 'use the Clock port'],
     ['server/a.ts', 'setTimeout(run, delay)', 'use platform/timers.ts'],
     ['server/a.ts', '// @ts-ignore', 'use a correct type'],
+    ['server/a.ts', '  ...[name, values[0]],', 'use the elements themselves'],
+    ['server/a.ts', 'run(...[a, b])', 'use the elements themselves'],
     ['other/a.ts', '', 'in no layer'],
   ])('reject %s with %j', (file, text, problem) => {
     expect(tidySource(tree({ [file]: text }))).toEqual([expect.stringContaining(problem)])

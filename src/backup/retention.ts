@@ -34,8 +34,10 @@ export function expiredFiles(all: BackupFiles, options: Retention): readonly str
   const { member, retention, chain, nowMs, keptFrom = Number.POSITIVE_INFINITY } = options
   const isOwn = (file: { readonly member: string }): boolean => file.member === member
   const [stores, positions, logs, starts] = [
-    ...[all.stores.filter(isOwn), all.positions.filter(isOwn)],
-    ...[all.logs.filter(isOwn), all.starts.filter(isOwn)],
+    all.stores.filter(isOwn),
+    all.positions.filter(isOwn),
+    all.logs.filter(isOwn),
+    all.starts.filter(isOwn),
   ] as const
   const newestOf = (some: readonly StoreName[]) => byAge(some, nowMs).slice(-retention)
   const kept = new Set(newestOf(stores).map(({ timeMs }) => timeMs))

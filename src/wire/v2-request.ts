@@ -46,10 +46,10 @@ const payloads = new SlabAllocator()
 const writer = new Writer(4096)
 
 /** The encoding of fields 5 to 16 when all are zero. They are always written. */
-const ZERO_FIELDS = Uint8Array.of(
-  ...[0x28, 0, 0x32, 0, 0x38, 0, 0x48, 0, 0x50, 0, 0x58, 0],
-  ...[0x60, 0, 0x68, 0, 0x70, 0, 0x78, 0, 0x80, 1, 0],
-)
+const ZERO_FIELDS = Uint8Array.from([
+  0x28, 0, 0x32, 0, 0x38, 0, 0x48, 0, 0x50, 0, 0x58, 0, 0x60, 0, 0x68, 0, 0x70, 0, 0x78, 0, 0x80, 1,
+  0,
+])
 
 /** Whether there is nothing but method, path and value, as with nearly all writes. */
 function isPlain(operation: V2Operation): boolean {

@@ -39,6 +39,8 @@ const CODE_RULES: readonly Rule[] = [
   { pattern: /from 'node:timers/, instead: 'platform/timers.ts' },
   { pattern: /\blocaleCompare\b|\btoLocale/, instead: 'bytewise comparison' },
   { pattern: /(^|[{,])\s*\.\.\.\{ /, instead: 'the properties themselves' },
+  // A spread of `[a, b].map(…)` and a rest parameter `...[a, b]: T` are allowed.
+  { pattern: /\.\.\.\[([^[\]]|\[[^[\]]*\])*\][,)\]]/, instead: 'the elements themselves' },
   {
     pattern: /\bDate\.now\b|\bnew Date\(\)|\bperformance\.now\b|\bhrtime\b/,
     instead: 'the Clock port',

@@ -42,9 +42,12 @@ const securityHeaders = (styles: readonly string[]): HeaderList => [
     `style-src ${styles.map((style) => `'sha256-${digestOf(style, 'base64')}'`).join(' ') || "'none'"}`,
     "img-src data:; base-uri 'none'; form-action 'none'; frame-ancestors 'none'",
   ].join('; '),
-  ...['X-Frame-Options', 'DENY'],
-  ...['X-Content-Type-Options', 'nosniff'],
-  ...['Referrer-Policy', 'no-referrer'],
+  'X-Frame-Options',
+  'DENY',
+  'X-Content-Type-Options',
+  'nosniff',
+  'Referrer-Policy',
+  'no-referrer',
 ]
 
 /** The contents of the page's inline style elements. */

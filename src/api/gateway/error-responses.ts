@@ -29,8 +29,10 @@ export const httpStatusOf = (status: GrpcStatus): number => HTTP_STATUS[status][
 
 /** The headers of a successful call. */
 export const SUCCESS_HEADERS: HeaderList = [
-  ...['Content-Type', JSON_TYPE],
-  ...['Grpc-Metadata-Content-Type', 'application/grpc'],
+  'Content-Type',
+  JSON_TYPE,
+  'Grpc-Metadata-Content-Type',
+  'application/grpc',
 ]
 
 /** Responds to a call that failed before its first message. */
@@ -63,8 +65,11 @@ export function failureBody({ status, message }: RpcFailure): string {
 export function streamFailure({ status, message }: RpcFailure): string {
   const [code, text] = HTTP_STATUS[status]
   const parts = [
-    ...[`"code":${status}`, `"message":${quoteJson(message)}`],
-    ...[`"grpc_code":${status}`, `"http_code":${code}`, `"http_status":"${text}"`],
+    `"code":${status}`,
+    `"message":${quoteJson(message)}`,
+    `"grpc_code":${status}`,
+    `"http_code":${code}`,
+    `"http_status":"${text}"`,
   ]
   return `{"error":{${parts.join(',')}}}\n`
 }

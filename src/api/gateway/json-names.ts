@@ -18,8 +18,16 @@ export interface JsonField {
 
 /** Fields that the .proto files spell as the codecs do; all others are in snake_case. */
 const SPELLED_AS_HERE = new Set([
-  ...['isLearner', 'peerURLs', 'clientURLs', 'memberID', 'targetID', 'grantedTTL'],
-  ...['hashedPassword', 'permType', 'keyPermission', 'authRevision'],
+  'isLearner',
+  'peerURLs',
+  'clientURLs',
+  'memberID',
+  'targetID',
+  'grantedTTL',
+  'hashedPassword',
+  'permType',
+  'keyPermission',
+  'authRevision',
 ])
 const MESSAGES_SPELLED_AS_HERE = new Set([rpc.StatusResponse.name, rpc.DowngradeInfo.name])
 

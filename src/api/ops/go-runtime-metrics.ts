@@ -112,8 +112,14 @@ export function goRuntimeFamilies(): readonly MetricFamily[] {
 const NOT_COUNTED = ['alloc_bytes', 'frees', 'mallocs'].map((name) => `go_memstats_${name}_total`)
 /** Go memory classes that V8 lacks or includes in its heap. */
 const WITHIN_HEAP = [
-  ...['buck_hash_sys', 'gc_sys', 'mcache_inuse', 'mcache_sys', 'mspan_inuse', 'mspan_sys'],
-  ...['stack_inuse', 'stack_sys'],
+  'buck_hash_sys',
+  'gc_sys',
+  'mcache_inuse',
+  'mcache_sys',
+  'mspan_inuse',
+  'mspan_sys',
+  'stack_inuse',
+  'stack_sys',
 ]
 
 function memoryGauges(): [name: string, help: string, value: number][] {

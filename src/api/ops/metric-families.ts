@@ -130,7 +130,8 @@ export const FAMILIES = {
   etcd_server_tenant_keys: gauge('Number of live keys of a tenant.', ['tenant']),
   etcd_server_tenant_watches: gauge('Watches of a tenant at this member.', ['tenant']),
   etcd_server_tenant_limit: gauge('Limits of a tenant. An unlimited resource has no series.', [
-    ...['tenant', 'of'],
+    'tenant',
+    'of',
   ]),
   etcd_server_tenant_refusals_total: counter(
     'Requests and watches that this member rejected because a tenant had reached a limit.',

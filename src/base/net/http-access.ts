@@ -21,9 +21,12 @@ export type HttpAccess = (
 const NO_HEADERS: readonly string[] = []
 
 const corsHeaders = (origin: string): readonly string[] => [
-  ...['Access-Control-Allow-Headers', 'accept, content-type, authorization'],
-  ...['Access-Control-Allow-Methods', 'POST, GET, OPTIONS, PUT, DELETE'],
-  ...['Access-Control-Allow-Origin', origin],
+  'Access-Control-Allow-Headers',
+  'accept, content-type, authorization',
+  'Access-Control-Allow-Methods',
+  'POST, GET, OPTIONS, PUT, DELETE',
+  'Access-Control-Allow-Origin',
+  origin,
 ]
 
 /**

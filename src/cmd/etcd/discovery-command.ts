@@ -25,9 +25,20 @@ async function startMember(flags: ServiceFlags, log: ProcessLog): Promise<EtcdSe
   const name = 'discovery'
   const outcome = parseServerConfig(
     [
-      ...['--name', name, '--data-dir', dataDir, '--initial-cluster', `${name}=${peer}`],
-      ...['--listen-client-urls', client, '--advertise-client-urls', client],
-      ...['--listen-peer-urls', peer, '--initial-advertise-peer-urls', peer],
+      '--name',
+      name,
+      '--data-dir',
+      dataDir,
+      '--initial-cluster',
+      `${name}=${peer}`,
+      '--listen-client-urls',
+      client,
+      '--advertise-client-urls',
+      client,
+      '--listen-peer-urls',
+      peer,
+      '--initial-advertise-peer-urls',
+      peer,
     ],
     {},
     (path) => readFileSync(path, 'utf8'),

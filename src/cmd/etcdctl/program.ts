@@ -39,7 +39,13 @@ import type { Run } from './session/session.js'
 const groups = {
   'Key-value commands': ['compaction', 'del', 'get', 'lease', 'put', 'txn', 'watch'],
   'Cluster maintenance commands': [
-    ...['alarm', 'defrag', 'downgrade', 'endpoint', 'member', 'move-leader', 'snapshot'],
+    'alarm',
+    'defrag',
+    'downgrade',
+    'endpoint',
+    'member',
+    'move-leader',
+    'snapshot',
   ],
   'Concurrency commands': ['elect', 'lock'],
   'Authentication commands': ['auth', 'role', 'user'],

@@ -80,9 +80,16 @@ function jsonKind(node: YamlNode): string {
 
 /** Keys that etcd decodes in a separate struct, `configJSON`, which its error messages name. */
 const TEXT_KEYS: ReadonlySet<string | undefined> = new Set([
-  ...['listen-peer-urls', 'listen-client-urls', 'listen-client-http-urls', 'feature-gates'],
-  ...['initial-advertise-peer-urls', 'advertise-client-urls', 'cors', 'host-whitelist'],
-  ...['client-transport-security', 'peer-transport-security'],
+  'listen-peer-urls',
+  'listen-client-urls',
+  'listen-client-http-urls',
+  'feature-gates',
+  'initial-advertise-peer-urls',
+  'advertise-client-urls',
+  'cors',
+  'host-whitelist',
+  'client-transport-security',
+  'peer-transport-security',
 ])
 
 class Mismatch extends Error {

@@ -4,8 +4,11 @@ import type { TenantMetrics } from '../../member/tenants/tenants.js'
 
 const LAST_REFUSAL = 'etcd_server_tenant_last_refusal_timestamp_seconds'
 const FAMILIES = [
-  ...['etcd_server_tenant_bytes', 'etcd_server_tenant_keys', 'etcd_server_tenant_watches'],
-  ...['etcd_server_tenant_limit', 'etcd_server_tenant_refusals_total'],
+  'etcd_server_tenant_bytes',
+  'etcd_server_tenant_keys',
+  'etcd_server_tenant_watches',
+  'etcd_server_tenant_limit',
+  'etcd_server_tenant_refusals_total',
   'etcd_server_tenant_history_bytes',
   LAST_REFUSAL,
 ] as const

@@ -104,7 +104,9 @@ export class PeerRoutes {
       const cluster = ['X-Etcd-Cluster-Id', idToHex(clusterId), MEMBER_ID_HEADER, idToHex(id)]
       if (this.#forcedRemovals !== '') cluster.push(FORCED_REMOVALS_HEADER, this.#forcedRemovals)
       const headers = [
-        ...['Content-Type', type, ...contentLengthHeader(body)],
+        'Content-Type',
+        type,
+        ...contentLengthHeader(body),
         ...(allow === undefined ? [] : ['Allow', allow]),
         ...(hasClusterHeaders === true ? cluster : []),
         ...(status >= 400 ? ['X-Content-Type-Options', 'nosniff'] : []),

@@ -5,9 +5,9 @@ import { Agent, type ClientRequest, get, type IncomingMessage } from 'node:http'
 import type { AddressInfo, Socket } from 'node:net'
 import { afterEach, beforeEach, describe, expect, test } from 'vitest'
 import { WATCHER_QUEUE_MAX } from '../../../src/core/v2store/watcher-hub.js'
+import { until } from '../../support/until.js'
 import { createLocalServer, type LocalServer } from './local-server.js'
 import { createStore } from './local-source.js'
-import { until } from '../../support/until.js'
 
 let server: LocalServer
 let port: number

@@ -10,8 +10,8 @@ import { V2Store } from '../../../src/core/v2store/store.js'
 import { SnapshotFile, WalRecord } from '../../../src/wire/disk-messages.js'
 import { Entry, Snapshot } from '../../../src/wire/raftpb.js'
 import { firstDifference, makeReads, replay, savedText } from '../../core/v2store/replay.js'
-import { freePort } from '../support/ports.js'
 import { until } from '../../support/until.js'
+import { freePort } from '../support/ports.js'
 
 const BINARY = '/usr/bin/etcd'
 const hasBinary = existsSync(BINARY)

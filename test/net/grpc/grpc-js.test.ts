@@ -8,6 +8,7 @@ import {
   type ServiceError,
 } from '@grpc/grpc-js'
 import { afterEach, beforeEach, describe, expect, test } from 'vitest'
+import { until } from '../../support/until.js'
 import {
   echoClient,
   echoDefinition,
@@ -15,7 +16,6 @@ import {
   type RunningServer,
   startEchoServer,
 } from './echo-service.js'
-import { until } from '../../support/until.js'
 
 let server: RunningServer
 let client: Client

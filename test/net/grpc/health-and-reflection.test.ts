@@ -6,8 +6,8 @@ import descriptor from 'protobufjs/ext/descriptor.js'
 import { afterEach, beforeEach, expect, test } from 'vitest'
 import { HealthService } from '../../../src/net/grpc/health.js'
 import { reflectionMethods } from '../../../src/net/grpc/reflection.js'
-import { type RunningServer, startEchoServer } from './echo-service.js'
 import { until } from '../../support/until.js'
+import { type RunningServer, startEchoServer } from './echo-service.js'
 
 const tool = new URL('../../../tools/build/descriptors.mjs', import.meta.url).href
 const { describeServices } = (await import(tool)) as { describeServices(directory: string): object }

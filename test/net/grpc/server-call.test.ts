@@ -17,8 +17,8 @@ import { CallDispatcher } from '../../../src/server/workers/call-dispatcher.js'
 import { CallRelay } from '../../../src/server/workers/call-relay.js'
 import type { Codec } from '../../../src/wire/codec.js'
 import { linkPair } from '../../server/workers/link-pair.js'
-import { Note, type NoteValue, startEchoServer } from './echo-service.js'
 import { until } from '../../support/until.js'
+import { Note, type NoteValue, startEchoServer } from './echo-service.js'
 
 type Called = CalledMethod<NoteValue, NoteValue>
 type Stream = ClientStream<NoteValue, NoteValue>

@@ -9,8 +9,8 @@ import type {
 import { PeerTransport } from '../../../src/net/peer/peer-transport.js'
 import type { Log, LogFields } from '../../../src/ports/log.js'
 import type { PeerEvents } from '../../../src/ports/peer-network.js'
-import { type Encodable, Message } from './messages.js'
 import { until as untilWithin } from '../../support/until.js'
+import { type Encodable, Message } from './messages.js'
 
 export const CLUSTER = clusterId(0xabcdef0123456789n)
 

@@ -25,8 +25,8 @@ import { BackendView } from '../../../src/store/backend/backend-view.js'
 import { engineKey, WHOLE_RANGE } from '../../../src/store/backend/buckets.js'
 import { run } from '../../cmd/etcdutl/offline.js'
 import { call, contentsOf, Members } from '../../crash/corruption/members.js'
-import { purgeWalOf } from './purge-wal.js'
 import { eventually } from '../../support/until.js'
+import { purgeWalOf } from './purge-wal.js'
 
 vi.setConfig({ testTimeout: 120_000 })
 

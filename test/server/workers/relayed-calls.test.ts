@@ -16,8 +16,8 @@ import {
   type RunningServer,
   startEchoServer,
 } from '../../net/grpc/echo-service.js'
-import { linkPair } from './link-pair.js'
 import { until } from '../../support/until.js'
+import { linkPair } from './link-pair.js'
 
 const called = (name: string) => ({
   path: `/test.Echo/${name}`,

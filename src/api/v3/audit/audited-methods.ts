@@ -25,11 +25,27 @@ interface AuditOptions extends AuditSink {
 const PACKAGE = /^\/(?:\w+\.)*/
 /** Methods that change no persistent state. Any other method, even a new one, counts as a write. */
 const READS: ReadonlySet<string> = new Set([
-  ...['KV/Range', 'KV/RangeStream', 'Watch/Watch', 'Lease/LeaseKeepAlive', 'Lease/LeaseLeases'],
-  ...['Lease/LeaseTimeToLive', 'Cluster/MemberList', 'Maintenance/Status', 'Maintenance/Hash'],
-  ...['Maintenance/HashKV', 'Auth/AuthStatus', 'Auth/UserGet', 'Auth/UserList', 'Auth/RoleGet'],
-  ...['Auth/RoleList', 'Election/Leader', 'Election/Observe'],
-  ...['Overview/History', 'Overview/Revisions', 'Overview/Space', 'Overview/SlowRequests'],
+  'KV/Range',
+  'KV/RangeStream',
+  'Watch/Watch',
+  'Lease/LeaseKeepAlive',
+  'Lease/LeaseLeases',
+  'Lease/LeaseTimeToLive',
+  'Cluster/MemberList',
+  'Maintenance/Status',
+  'Maintenance/Hash',
+  'Maintenance/HashKV',
+  'Auth/AuthStatus',
+  'Auth/UserGet',
+  'Auth/UserList',
+  'Auth/RoleGet',
+  'Auth/RoleList',
+  'Election/Leader',
+  'Election/Observe',
+  'Overview/History',
+  'Overview/Revisions',
+  'Overview/Space',
+  'Overview/SlowRequests',
 ])
 /** The error messages of authentication and authorization failures. */
 const DENIALS =

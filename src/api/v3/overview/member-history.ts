@@ -10,8 +10,15 @@ const INT32_MAX = 2 ** 31 - 1
 
 /** The sampled series, with the names and units of HistoryResponse. */
 const SERIES = [
-  ...['requests', 'writeMicros', 'rangeMicros', 'fsyncMicros', 'roundTripMicros'],
-  ...['storeKibibytes', 'watchers', 'leases', 'memoryKibibytes'],
+  'requests',
+  'writeMicros',
+  'rangeMicros',
+  'fsyncMicros',
+  'roundTripMicros',
+  'storeKibibytes',
+  'watchers',
+  'leases',
+  'memoryKibibytes',
 ] as const satisfies readonly (keyof HistoryResponse)[]
 type SeriesName = (typeof SERIES)[number]
 

@@ -60,21 +60,40 @@ const unusedPercent = ({ dbSize, dbSizeInUse }: StatusResponse): number =>
 
 const statusTable = (answers: Statuses): Table => ({
   header: [
-    ...['endpoint', 'ID', 'version', 'storage version', 'db size', 'in use'],
-    ...['percentage not in use', 'quota', 'is leader', 'is learner'],
-    ...['raft term', 'raft index', 'raft applied index', 'errors'],
-    ...['downgrade target version', 'downgrade enabled'],
+    'endpoint',
+    'ID',
+    'version',
+    'storage version',
+    'db size',
+    'in use',
+    'percentage not in use',
+    'quota',
+    'is leader',
+    'is learner',
+    'raft term',
+    'raft index',
+    'raft applied index',
+    'errors',
+    'downgrade target version',
+    'downgrade enabled',
   ],
   rows: answers.map(({ endpoint, response }) => {
     const { header, version, storageVersion, leader, errors, downgradeInfo } = response
     const id = header?.memberId ?? 0n
     return [
-      ...[endpoint, idToHex(id), version, storageVersion],
-      ...[humanSize(response.dbSize), humanSize(response.dbSizeInUse)],
-      ...[`${unusedPercent(response)}%`, humanSize(response.dbSizeQuota)],
-      ...[String(leader === id), String(response.isLearner)],
+      endpoint,
+      idToHex(id),
+      version,
+      storageVersion,
+      humanSize(response.dbSize),
+      humanSize(response.dbSizeInUse),
+      `${unusedPercent(response)}%`,
+      humanSize(response.dbSizeQuota),
+      String(leader === id),
+      String(response.isLearner),
       ...[response.raftTerm, response.raftIndex, response.raftAppliedIndex].map(String),
-      ...[errors.join(', '), downgradeInfo?.targetVersion ?? ''],
+      errors.join(', '),
+      downgradeInfo?.targetVersion ?? '',
       String(downgradeInfo?.enabled ?? false),
     ]
   }),
@@ -122,7 +141,9 @@ type Hashes = readonly EndpointResponse<HashKVResponse>[]
 const hashTable = (answers: Hashes): Table => ({
   header: ['endpoint', 'hash', 'hash_revision'],
   rows: answers.map(({ endpoint, response }) => [
-    ...[endpoint, String(response.hash), String(response.hashRevision)],
+    endpoint,
+    String(response.hash),
+    String(response.hashRevision),
   ]),
 })
 

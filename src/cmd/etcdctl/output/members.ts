@@ -10,8 +10,12 @@ import { messageOutput } from './message.js'
 const tableOf = (members: readonly Member[]): Table => ({
   header: ['ID', 'Status', 'Name', 'Peer Addrs', 'Client Addrs', 'Is Learner'],
   rows: members.map(({ ID, name, peerURLs, clientURLs, isLearner }) => [
-    ...[idToHex(ID), name === '' ? 'unstarted' : 'started', name],
-    ...[peerURLs.join(','), clientURLs.join(','), String(isLearner)],
+    idToHex(ID),
+    name === '' ? 'unstarted' : 'started',
+    name,
+    peerURLs.join(','),
+    clientURLs.join(','),
+    String(isLearner),
   ]),
 })
 

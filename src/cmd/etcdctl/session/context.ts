@@ -8,9 +8,28 @@ import { GLOBAL_FLAGS } from './global-flags.js'
 
 /** Commands, by their last word, that overwrite and delete nothing. */
 export const HARMLESS_COMMANDS: ReadonlySet<string> = new Set([
-  ...['get', 'ls', 'list', 'status', 'health', 'cluster-health', 'hashkv', 'timetolive'],
-  ...['validate', 'watch', 'exec-watch', 'keep-alive', 'lock', 'elect', 'save', 'backup'],
-  ...['make-mirror', 'capture', 'doctor', 'top', '__complete', '__completeNoDesc'],
+  'get',
+  'ls',
+  'list',
+  'status',
+  'health',
+  'cluster-health',
+  'hashkv',
+  'timetolive',
+  'validate',
+  'watch',
+  'exec-watch',
+  'keep-alive',
+  'lock',
+  'elect',
+  'save',
+  'backup',
+  'make-mirror',
+  'capture',
+  'doctor',
+  'top',
+  '__complete',
+  '__completeNoDesc',
 ])
 
 /** A setting of a context is also overridden by these flags, which conflict with it. */

@@ -28,7 +28,10 @@ const sectionText = ({ title, columns, rows }: Section): string =>
   rows.length === 0 ? '' : `\n${title}\n${tableText({ header: columns, rows, isNamed: true })}`
 
 const keyRow = ({ key, revisions, bytes, currentBytes }: KeyUse): readonly string[] => [
-  ...[shown(key), humanSize(currentBytes), String(revisions), humanSize(bytes)],
+  shown(key),
+  humanSize(currentBytes),
+  String(revisions),
+  humanSize(bytes),
 ]
 const KEY_COLUMNS = ['key', 'now', 'revisions', 'all revisions']
 
@@ -56,8 +59,11 @@ export function sectionsOf(use: StoreUse, top: number): readonly Section[] {
       title,
       columns: [what, 'keys', 'revisions', 'now', 'all revisions', 'share'],
       rows: shownOnes.map((one) => [
-        ...[one.prefix === '' ? none : shown(one.prefix), String(one.keys)],
-        ...[String(one.revisions), humanSize(one.currentBytes), humanSize(one.bytes)],
+        one.prefix === '' ? none : shown(one.prefix),
+        String(one.keys),
+        String(one.revisions),
+        humanSize(one.currentBytes),
+        humanSize(one.bytes),
         share(one.bytes, bytes),
       ]),
       weights: shownOnes.map((one) => one.bytes),
@@ -74,7 +80,8 @@ export function sectionsOf(use: StoreUse, top: number): readonly Section[] {
       columns: ['size', 'keys', 'together'],
       rows: sizes.map(({ upToBytes, keys, bytes: together }) => [
         upToBytes === undefined ? 'larger' : `up to ${humanSize(upToBytes)}`,
-        ...[String(keys), humanSize(together)],
+        String(keys),
+        humanSize(together),
       ]),
       weights: sizes.map(({ keys }) => keys),
     },
@@ -148,7 +155,9 @@ export function growthSection(growth: readonly Growth[], top: number): Section {
     title: 'Change by prefix',
     columns: ['prefix', 'keys', 'revisions', 'size'],
     rows: largest.map(({ prefix, keys, revisions, bytes }) => [
-      ...[prefix === '' ? '(no prefix)' : shown(prefix), signed(keys), signed(revisions)],
+      prefix === '' ? '(no prefix)' : shown(prefix),
+      signed(keys),
+      signed(revisions),
       signed(bytes, humanSize(Math.abs(bytes))),
     ]),
     weights: largest.map(({ bytes }) => bytes),

@@ -88,9 +88,14 @@ async function prepare(
   )
   const walDir = values.text('wal-dir')
   const start = shellCommand([
-    ...['etcd', '--name', cluster.name, '--data-dir', dataDir],
+    'etcd',
+    '--name',
+    cluster.name,
+    '--data-dir',
+    dataDir,
     ...(walDir === '' ? [] : ['--wal-dir', walDir]),
-    ...['--initial-advertise-peer-urls', cluster.peerUrls],
+    '--initial-advertise-peer-urls',
+    cluster.peerUrls,
   ])
   return (
     `\n${shellWord(dataDir)} begins a new cluster with the data of ${shellWord(newest.dataDir)}, ` +
@@ -104,8 +109,12 @@ async function prepare(
 
 /** Flags that describe the new cluster. */
 const CLUSTER_FLAGS = [
-  ...['name', 'initial-advertise-peer-urls', 'initial-cluster', 'initial-cluster-token'],
-  ...['wal-dir', 'bump-revision'],
+  'name',
+  'initial-advertise-peer-urls',
+  'initial-cluster',
+  'initial-cluster-token',
+  'wal-dir',
+  'bump-revision',
 ]
 
 /** The same command with a revision bump, and an unused `--data-dir` next to the newest one. */
@@ -119,7 +128,10 @@ function rescueCommandOf(
   for (let number = 2; existsSync(dataDir); number += 1) dataDir = `${stem}-${number}`
   const given = CLUSTER_FLAGS.filter((name) => values.isGiven(name))
   return shellCommand([
-    ...['etcdutl', 'rescue', '--data-dir', dataDir],
+    'etcdutl',
+    'rescue',
+    '--data-dir',
+    dataDir,
     ...given.flatMap((name) => [`--${name}`, String(values.valueOf(name))]),
     ...(values.isGiven('bump-revision') ? [] : ['--bump-revision', ADVISED_REVISION_BUMP]),
     ...values.list('identity-file').flatMap((path) => ['--identity-file', path]),

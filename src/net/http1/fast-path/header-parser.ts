@@ -26,7 +26,11 @@ export interface SimpleHeaders {
  * Headers left to Node: other framing, upgrades, interim responses and the console's credentials.
  */
 const UNUSUAL = new Set([
-  ...['transfer-encoding', 'upgrade', 'expect', 'trailer', 'te'],
+  'transfer-encoding',
+  'upgrade',
+  'expect',
+  'trailer',
+  'te',
   ETCD_AUTHORIZATION,
 ])
 /** Headers that the fast path uses. Each may occur only once. */

@@ -81,8 +81,14 @@ export const toHeaderList = (headers: IndexHeaders | HeaderList): HeaderList =>
   'etcdIndex' in headers ? indexHeaderList(headers) : headers
 
 const indexHeaderList = ({ etcdIndex, raftIndex, term }: IndexHeaders): HeaderList => [
-  ...['Content-Type', JSON_TYPE, 'X-Etcd-Index', String(etcdIndex)],
-  ...['X-Raft-Index', String(raftIndex), 'X-Raft-Term', String(term)],
+  'Content-Type',
+  JSON_TYPE,
+  'X-Etcd-Index',
+  String(etcdIndex),
+  'X-Raft-Index',
+  String(raftIndex),
+  'X-Raft-Term',
+  String(term),
 ]
 
 /** A reply through Node's ServerResponse. */

@@ -66,8 +66,16 @@ export class LatencyComparison {
     }))
     const table = {
       header: [
-        ...['call', 'count', 'captured p50 ms', 'p99', 'max', 'failed'],
-        ...['replayed p50 ms', 'p99', 'max', 'failed'],
+        'call',
+        'count',
+        'captured p50 ms',
+        'p99',
+        'max',
+        'failed',
+        'replayed p50 ms',
+        'p99',
+        'max',
+        'failed',
       ],
       rows: columns.map(({ call, count, captured, replayed: replay }) =>
         [call, count, ...Object.values(captured), ...Object.values(replay)].map(String),

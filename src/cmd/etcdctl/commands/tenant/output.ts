@@ -20,8 +20,11 @@ const tableOf = (tenants: readonly Tenant[], uses: Uses): Table => ({
   rows: tenants.map(({ name, prefix, limits }) => {
     const use = uses.get(name)
     return [
-      ...[name, visibleText(prefix), share(use?.bytes, limits.maxBytes, humanSize)],
-      ...[share(use?.keys, limits.maxKeys), share(use?.watches, limits.maxWatches)],
+      name,
+      visibleText(prefix),
+      share(use?.bytes, limits.maxBytes, humanSize),
+      share(use?.keys, limits.maxKeys),
+      share(use?.watches, limits.maxWatches),
       limits.writesPerSecond === undefined ? '' : `at most ${limits.writesPerSecond}`,
       share(use?.historyBytes, limits.maxHistoryBytes, humanSize),
     ]

@@ -13,8 +13,20 @@ const UNKNOWN = '-'
 const PERCENTILE = 0.99
 
 export const TOP_COLUMNS = [
-  ...['member', 'role', 'db size', 'quota', 'calls/s', 'writes/s', 'reads/s'],
-  ...['p99 call', 'p99 fsync', 'watchers', 'latency', 'version', 'release', 'endpoint'],
+  'member',
+  'role',
+  'db size',
+  'quota',
+  'calls/s',
+  'writes/s',
+  'reads/s',
+  'p99 call',
+  'p99 fsync',
+  'watchers',
+  'latency',
+  'version',
+  'release',
+  'endpoint',
 ] as const
 
 const shown = <Value>(value: Value | undefined, text: (value: Value) => string): string =>
