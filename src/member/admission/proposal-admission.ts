@@ -183,13 +183,10 @@ export class ProposalAdmission {
     { username, authRevision }: Caller,
     options: ProposalOptions & { readonly put?: PutRequest | undefined },
   ): void {
-    const { done, origin, client, put, isLeaderDecision = false } = options
-    const verdict = this.#verdict(operation, encoded)
-    const isSerialized = verdict === 'serialize'
-    const rejection =
-      this.#rejectionCode(operation) ?? (isSerialized || verdict === 'admit' ? undefined : verdict)
-    if (rejection !== undefined) {
-      done({ kind: 'failed', code: rejection })
+    const { done, put } = options
+    const verdict = this.#rejectionCode(operation) ?? this.#verdict(operation, encoded)
+    if (verdict !== 'admit' && verdict !== 'serialize') {
+      done({ kind: 'failed', code: verdict })
       return
     }
     const id = this.#options.requestIds.next()
@@ -200,16 +197,7 @@ export class ProposalAdmission {
       return
     }
     const v3 = put === undefined ? undefined : sealedPut(data, encoded, put, header)
-    this.#enqueue(id, data, {
-      done,
-      operation,
-      v3,
-      isLeaderDecision,
-      isSerialized,
-      origin,
-      client,
-      username,
-    })
+    this.#enqueue(id, data, { ...options, v3, username, isSerialized: verdict === 'serialize' })
   }
 
   #verdict(operation: Operation, encoded: Uint8Array): Verdict {
