@@ -47,7 +47,7 @@ groups:
         for: 1m
         labels: { severity: critical }
         annotations:
-          summary: '{{ $labels.instance }} rejects writes for lack of memory. Raise its memory limit and restart it.'
+          summary: '{{ $labels.instance }} rejects writes for lack of memory. Raise its memory limit, and restart it if writes still fail.'
       - alert: EtcdMemberRepaired
         expr: >-
           etcd_server_recent_repairs{job="etcd"} > 0
