@@ -24,7 +24,7 @@ const options = parseCommandLine({
     },
     clients: { type: 'number', default: 1500, describe: 'clients, each with a lease and a watch' },
     listers: { type: 'number', default: 30, describe: 'clients that list 10 MB on reconnecting' },
-    rate: { type: 'number', default: 500, describe: 'puts per second of all clients together' },
+    rate: { type: 'number', default: 150, describe: 'puts per second of all clients together' },
     ttl: { type: 'number', default: 15, describe: 'TTL of the leases, in seconds' },
     seconds: { type: 'number', default: 20, describe: 'least time to observe after the failure' },
   },
@@ -101,7 +101,9 @@ const workload = (title, inject) => ({
       mkdtempSync(scratchFile(`certificates-${process.pid}-`)),
     )
     const flags = mutualTlsFlags(certificates)
-    const cluster = await startCluster(kind, 3, { flags, tlsPort: true, peerTls: true })
+    // etcd logs a warning for each call whose client has left.
+    const settings = { flags, tlsPort: true, peerTls: true, stderr: 'ignore' }
+    const cluster = await startCluster(kind, 3, settings)
     return runLoad(cluster, certificates, inject).finally(() => cluster.stop({ signal: 'SIGKILL' }))
   },
 })
