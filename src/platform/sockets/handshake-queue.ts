@@ -2,8 +2,11 @@ import type { Socket } from 'node:net'
 import type { Server } from 'node:tls'
 import { HandshakeReads } from '../../runtime/handshake-reads.js'
 
-/** Handshakes of one listener that start in one event-loop iteration. */
-export const HANDSHAKE_STARTS_MAX = 16
+/**
+ * Handshakes of one listener that start in one event-loop iteration. More would admit clients
+ * sooner on a saturated member, but a write or a lease renewal waits for several iterations.
+ */
+export const HANDSHAKE_STARTS_MAX = 4
 /** Connections that may wait for their handshake. The last would outwait gRPC's 20 s timeout. */
 export const HANDSHAKES_WAITING_MAX = 16_384
 /** What a waiting connection may send. A ClientHello has about 2 KiB. */
