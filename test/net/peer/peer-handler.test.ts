@@ -144,7 +144,7 @@ describe('streams', () => {
     {},
     { Connection: 'keep-alive', TE: 'chunked' },
   ])('have no chunks over HTTP/1.0, and turn off buffering in a proxy (%j)', async (more) => {
-    const own = await startMember(2, { timings: { linkHeartbeatMs: 60_000 } })
+    const own = await startMember(2, { timings: { linkHeartbeatMs: 60_000, streamIdleMs: 100 } })
     onTestFinished(() => own.stop())
     own.transport.addPeer(id(1), ['http://127.0.0.1:1'])
     const socket = connect(own.port, '127.0.0.1').setEncoding('latin1')
@@ -160,6 +160,7 @@ describe('streams', () => {
     expect(header).toMatch(/^HTTP\/1.1 200 .*X-Accel-Buffering: no\r\n/s)
     expect(header).not.toMatch(/transfer-encoding|keep-alive/i)
     const sent = message({ type: 'MsgHeartbeat', from: id(2), to: id(1) })
+    await until(() => own.log.has('established TCP streaming connection with remote peer'))
     own.transport.send([sent])
     await until(() => text !== header)
     own.transport.send([sent])
@@ -168,6 +169,26 @@ describe('streams', () => {
     const encoded = Buffer.from(Message.encode(sent)).toString('latin1')
     const frame = String.fromCharCode(encoded.length).padStart(8, '\0') + encoded
     expect(text.slice(header.length)).toBe(frame + frame)
+  })
+
+  test('over HTTP/1.0 carry no message until they have outlasted the read timeout', async () => {
+    const own = await startMember(2, {
+      timings: { linkHeartbeatMs: 60_000, streamIdleMs: 600_000 },
+    })
+    onTestFinished(() => own.stop())
+    own.transport.addPeer(id(1), ['http://127.0.0.1:1'])
+    const socket = connect(own.port, '127.0.0.1').setEncoding('latin1')
+    const lines = Object.entries(IDENTITY).map((pair) => `${pair.join(': ')}\r\n`)
+    socket.write(`GET /raft/stream/message/1 HTTP/1.0\r\n${lines.join('')}\r\n`)
+    let text = ''
+    socket.on('data', (chunk: string) => {
+      text += chunk
+    })
+    await until(() => text.endsWith('\r\n\r\n'))
+    own.transport.send([message({ type: 'MsgHeartbeat', from: id(2), to: id(1) })])
+    own.transport.stop()
+    await once(socket, 'close')
+    expect(text).toMatch(/\r\n\r\n$/)
   })
 
   test('an unknown member that sends its peer URLs is added as a remote', async () => {

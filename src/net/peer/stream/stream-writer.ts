@@ -7,6 +7,10 @@ import { AppendFrameEncoder } from '../frames/append-frames.js'
 import { MessageFrameEncoder } from '../frames/message-frames.js'
 import { OutgoingStream } from './outgoing-stream.js'
 import { STREAM_NAMES, type StreamKind } from './stream-kind.js'
+import { isChunked } from './stream-response.js'
+
+/** Read timeouts that a stream over HTTP/1.0 must outlast before it carries Raft messages. */
+const TRIAL_TIMEOUTS = 2
 
 interface StreamWriterOptions {
   readonly context: PeerContext
@@ -17,12 +21,15 @@ interface StreamWriterOptions {
 
 /**
  * Holds the outgoing stream of one kind to a peer. States: idle ↔ attached; a new connection
- * replaces the previous one.
+ * replaces the previous one. A proxy may buffer a stream over HTTP/1.0, so at first such a stream
+ * carries only link heartbeats. The peer closes it if they do not arrive.
  */
 export class StreamWriter {
   readonly #options: StreamWriterOptions
   /** The attached stream, if any. Only this class assigns it. */
   stream: OutgoingStream | undefined
+  /** Closes the stream that is on trial, if any. */
+  #abortTrial: (() => void) | undefined
 
   constructor(options: StreamWriterOptions) {
     this.#options = options
@@ -35,6 +42,7 @@ export class StreamWriter {
   /** Attaches a response whose headers have been sent. */
   attach(response: ServerResponse): void {
     const { context, kind, status, peerId } = this.#options
+    this.#abortTrial?.()
     if (this.stream !== undefined) {
       this.#closeStream(false)
       context.log.warn('closed TCP streaming connection with remote peer', this.#fields())
@@ -45,11 +53,13 @@ export class StreamWriter {
       to: idToHex(peerId),
       'stream-type': STREAM_NAMES[kind],
     })
-    status.activate()
     const stream = new OutgoingStream(context, response, encoder, {
       onSent: (bytes) => context.observer?.sent(peerId, bytes),
       onLost: (action, reason, lostMessages) => {
-        if (this.stream !== stream) return
+        if (this.stream !== stream) {
+          this.#abortTrial?.()
+          return
+        }
         this.stream = undefined
         status.deactivate({ source: STREAM_NAMES[kind], action, reason })
         context.observer?.sendFailed(peerId)
@@ -57,12 +67,33 @@ export class StreamWriter {
         if (lostMessages > 0) context.events.unreachable(peerId)
       },
     })
+    if (isChunked(response)) this.#establish(stream)
+    else this.#beginTrial(stream)
+  }
+
+  #beginTrial(stream: OutgoingStream): void {
+    const { timers, timings } = this.#options.context
+    const cancelTimer = timers.later(TRIAL_TIMEOUTS * timings.streamIdleMs, () => {
+      this.#abortTrial = undefined
+      this.#establish(stream)
+    })
+    this.#abortTrial = () => {
+      this.#abortTrial = undefined
+      cancelTimer()
+      stream.close(false)
+    }
+  }
+
+  #establish(stream: OutgoingStream): void {
+    const { context, status } = this.#options
+    status.activate()
     this.stream = stream
     context.log.info('established TCP streaming connection with remote peer', this.#fields())
   }
 
   /** Drops the connection. The peer dials again. */
   disconnect(): void {
+    this.#abortTrial?.()
     const { stream } = this
     this.stream = undefined
     stream?.close(false)
@@ -71,6 +102,7 @@ export class StreamWriter {
   /** With `isGraceful`, queued data is still sent. */
   stop(isGraceful: boolean): void {
     const { log } = this.#options.context
+    this.#abortTrial?.()
     if (this.stream !== undefined) {
       this.#closeStream(isGraceful)
       log.warn('closed TCP streaming connection with remote peer', this.#fields())
