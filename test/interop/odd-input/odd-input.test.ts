@@ -162,10 +162,11 @@ describeWith(['etcd-3.7', 'etcd', 'daemon', 'unshare', 'ip'], 'odd input', () =>
         )
         expect(ours.process.isRunning).toBe(true)
       }
-      // Leases and their keys may expire at any moment.
+      // Leases and their keys may expire at any moment, which changes the revision in each header.
       const lasting = async () => {
         const { users, roles, auth, alarms } = await stateOf(ours)
-        return { users, roles, auth, alarms }
+        const withoutHeaders = (name, value) => (name === 'header' ? undefined : value)
+        return JSON.parse(JSON.stringify({ users, roles, auth, alarms }, withoutHeaders))
       }
       const before = await lasting()
       await ours.kill()
