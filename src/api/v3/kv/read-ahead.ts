@@ -32,7 +32,7 @@ export class ReadAhead implements ChunkedResponse {
   /** Starts to read ahead, if the whole rest fits the budget. Returns whether it has started. */
   tryStart(): boolean {
     if (this.#isStarted) return true
-    if (!this.#budget.tryReserve(this.#leftBytes)) return false
+    if (!this.#budget.tryReserveReadAhead(this.#leftBytes)) return false
     mark('kv/read-ahead')
     this.#isStarted = true
     this.#read()
@@ -77,6 +77,6 @@ export class ReadAhead implements ChunkedResponse {
 
   #passOn(bytes: number): void {
     this.#leftBytes -= bytes
-    if (this.#isStarted) this.#budget.release(bytes)
+    if (this.#isStarted) this.#budget.releaseReadAhead(bytes)
   }
 }

@@ -39,6 +39,8 @@ export class ResponseMemoryBudget {
   readonly valueSlots: SendSlots
   readonly #memory: MemoryBudget
   #bytes = 0
+  /** The part of `#bytes` that `tryReserveReadAhead` has reserved. */
+  #readAheadBytes = 0
   /** Number of responses that are read from the MVCC store while they are sent. */
   #reading = 0
   #onIdle: (() => void) | undefined
@@ -103,11 +105,21 @@ export class ResponseMemoryBudget {
     this.reportChurn(bytes)
   }
 
-  /** Reserves the bytes only if they leave the budget not scarce. */
-  tryReserve(bytes: number): boolean {
-    const fits = this.#bytes + bytes <= this.bytesMax && this.#memory.fits('responses', bytes)
-    if (fits) this.reserve(bytes)
-    return fits
+  /**
+   * Reserves the rest of a response that must be read now, if it fits. Sorted responses may exceed
+   * `bytesMax`, so they count only against the member's budget here.
+   */
+  tryReserveReadAhead(bytes: number): boolean {
+    if (this.#readAheadBytes + bytes > this.bytesMax) return false
+    if (!this.#memory.fits('responses', bytes)) return false
+    this.#readAheadBytes += bytes
+    this.reserve(bytes)
+    return true
+  }
+
+  releaseReadAhead(bytes: number): void {
+    this.#readAheadBytes -= bytes
+    this.release(bytes)
   }
 
   release(bytes: number): void {

@@ -85,6 +85,14 @@ test.each([
   expect([listed.budget.isIdle, store.openReadCount, listed.failures]).toEqual([true, 0, []])
 })
 
+test('a paused list outlasts a compaction although a later response has taken the budget', async () => {
+  const listed = await filled()
+  const list = await pausedList(listed)
+  listed.budget.reserve(BUDGET_BYTES)
+  await rewriteAndCompact(listed)
+  expect(await list.rest()).toBe('intact')
+})
+
 test('a list that is cancelled while it reads ahead releases the backend and its memory', async () => {
   const listed = await filled()
   const list = await pausedList(listed)
