@@ -9,6 +9,7 @@ import { isError } from '../base/any-realm.js'
 import { INT64, parseInteger } from '../cli/go-value.js'
 import { CONNECTION_HEADERS } from '../net/http1/connection-headers.js'
 import { NO_SCHEMAS } from '../net/http1/no-schemas.js'
+import { spareDescriptorCheck } from '../platform/process/open-files.js'
 import type { Log } from '../ports/log.js'
 import { AcceptBatcher } from '../runtime/accept-batcher.js'
 import { enableKeepAlive } from '../runtime/tcp-keep-alive.js'
@@ -191,7 +192,7 @@ export function createDiscoveryService(options: DiscoveryServiceOptions): Fastif
       return server
     },
   })
-  const batcher = new AcceptBatcher(app.server)
+  const batcher = new AcceptBatcher(app.server, spareDescriptorCheck(app.server))
   app.addHook('preClose', async () => batcher.closeDuplicates())
   app.removeAllContentTypeParsers()
   app.addContentTypeParser('*', { parseAs: 'buffer' }, (_request, body, done) => done(null, body))

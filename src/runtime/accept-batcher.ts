@@ -26,7 +26,7 @@ export class AcceptBatcher {
   #iterationCount = 0
 
   /** `isAllowed` is checked after each connection. While it is false, there are no duplicates. */
-  constructor(server: Server, isAllowed: () => boolean = () => true) {
+  constructor(server: Server, isAllowed: () => boolean) {
     this.#server = server
     this.#isAllowed = isAllowed
     server.on('connection', () => {

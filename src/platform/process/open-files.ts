@@ -1,4 +1,5 @@
 import { readdirSync, readFileSync } from 'node:fs'
+import type { Server } from 'node:net'
 
 /**
  * The open-file limit of this process, which Node.js has raised as far as permitted. Undefined if
@@ -11,6 +12,22 @@ export function openFilesMax(path = '/proc/self/limits'): number | undefined {
   } catch {
     return undefined
   }
+}
+
+/**
+ * Returns a check of whether the server's clients use at most half of the open-file limit. Each may
+ * take two descriptors, with its upstream connection. Past the limit, Node.js resets new clients.
+ */
+export function spareDescriptorCheck(
+  server: Server,
+  filesMax = openFilesMax() ?? Number.POSITIVE_INFINITY,
+): () => boolean {
+  let clientCount = 0
+  server.on('connection', (socket) => {
+    clientCount++
+    socket.once('close', () => clientCount--)
+  })
+  return () => clientCount < filesMax / 4
 }
 
 /** Open descriptors of this process; 0 if unknown. */

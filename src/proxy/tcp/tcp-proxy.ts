@@ -4,7 +4,7 @@ import { failureText } from '../../base/failure-text.js'
 import { joinHostPort } from '../../base/net/host-port.js'
 import { networkErrorText } from '../../net/peer/http/dial.js'
 import { lookupAllFamilies } from '../../net/peer/http/host-lookup.js'
-import { openFilesMax } from '../../platform/process/open-files.js'
+import { spareDescriptorCheck } from '../../platform/process/open-files.js'
 import { setInterval } from '../../platform/timers.js'
 import type { Entropy } from '../../ports/clock.js'
 import type { Log } from '../../ports/log.js'
@@ -90,9 +90,7 @@ export class TcpProxy {
     }))
     this.server = createServer({ allowHalfOpen: true, pauseOnConnect: true, noDelay: true })
     this.server.maxConnections = CONNECTIONS_MAX
-    // A client takes two descriptors. Batches stop well before they run out, so clients wait.
-    const batchedMax = (openFilesMax() ?? Number.POSITIVE_INFINITY) / 4
-    this.#batcher = new AcceptBatcher(this.server, () => this.#open.size < batchedMax)
+    this.#batcher = new AcceptBatcher(this.server, spareDescriptorCheck(this.server))
     this.server.on('connection', (socket) => {
       this.#serve(socket).catch((error: unknown) => {
         options.log.error('failed to forward a connection', { error: failureText(error) })

@@ -1,10 +1,11 @@
 // Goal: process metrics match what the system reports. Method: files in Linux's format, and missing
 // files.
+import { EventEmitter } from 'node:events'
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, expect, test } from 'vitest'
-import { networkBytes } from '../../../src/platform/process/open-files.js'
+import { networkBytes, spareDescriptorCheck } from '../../../src/platform/process/open-files.js'
 
 const directory = mkdtempSync(join(tmpdir(), 'open-files-'))
 afterAll(() => rmSync(directory, { recursive: true }))
@@ -17,4 +18,16 @@ test('network byte counters are found by their column names', () => {
   writeFileSync(path, tcp)
   expect(networkBytes(path)).toBeUndefined()
   expect(networkBytes(join(directory, 'none'))).toBeUndefined()
+})
+
+test('descriptors are spare until a quarter of the limit are clients, and again when one leaves', () => {
+  const server = new EventEmitter()
+  const hasSpare = spareDescriptorCheck(server, 8)
+  const clients = [new EventEmitter(), new EventEmitter()]
+  expect(clients.map((client) => server.emit('connection', client) && hasSpare())).toEqual([
+    true,
+    false,
+  ])
+  clients[0].emit('close')
+  expect(hasSpare()).toBe(true)
 })
