@@ -21,7 +21,6 @@ import {
   RESPONSE_BYTES_MIN,
   REVISION_BUDGET_SHARE,
   REVISION_BYTES_MIN,
-  SMALL_RESPONSE_BYTES_MAX,
   STREAM_BYTES_MAX,
   WAITING_BYTES_MAX,
   WATCHERS_PER_PASS_MAX,
@@ -190,10 +189,8 @@ export class CatchUp {
     // Responses that a blocked stream cannot take are discarded, and their events are read again.
     const streamCount = new Set(watchers.map(({ stream }) => stream)).size
     const isCrowded = watchers.length > Math.min(watchersPerPass(), CROWDED_WATCHERS * streamCount)
-    const isSmall = watchers.some(({ stream }) => stream.needsSmallResponses)
-    const responseBytesMax = isSmall ? SMALL_RESPONSE_BYTES_MAX : RESPONSE_BYTES_MAX
     const budget = Math.min(
-      isCrowded ? STREAM_BYTES_MAX : responseBytesMax,
+      isCrowded ? STREAM_BYTES_MAX : RESPONSE_BYTES_MAX,
       this.#budgetShareBytes,
       WAITING_BYTES_MAX - this.#waitingBytes(),
     )

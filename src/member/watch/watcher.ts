@@ -26,7 +26,6 @@ export interface WatcherStream {
   /** The client has to read before more is sent. */
   readonly isBlocked: boolean
   readonly isZeroCopy: boolean
-  readonly needsSmallResponses: boolean
   /** Number of unsynced watchers; maintained by `WatcherSets`. */
   unsyncedCount: number
   /**

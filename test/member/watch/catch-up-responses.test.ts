@@ -29,15 +29,6 @@ test('ten puts of a mebibyte come as one response, or as fragments of one', () =
   for (const parts of cut.parts) expect(Buffer.concat(parts).length).toBeLessThan(FRAGMENT_BYTES)
 })
 
-test('a stream that needs small responses gets four mebibytes at a time', () => {
-  const { hub, put, settle } = setUp()
-  for (let at = 0; at < 10; at++) put('a', MEBIBYTE)
-  const client = new TestClient(hub, { needsSmallResponses: true })
-  client.create({ key: 'a', from: 1 })
-  settle()
-  expect(counts(client)).toEqual([0, 4, 4, 2])
-})
-
 test('a response has up to 1,000 matching revisions, and never splits one', () => {
   const { hub, commit, settle } = setUp()
   for (let at = 0; at < 1_500; at++) {
