@@ -165,7 +165,8 @@ describeWith(['etcd-3.7', 'etcd', 'daemon', 'unshare', 'ip'], 'odd input', () =>
       // Leases and their keys may expire at any moment, which changes the revision in each header.
       const lasting = async () => {
         const { users, roles, auth, alarms } = await stateOf(ours)
-        const withoutHeaders = (name, value) => (name === 'header' ? undefined : value)
+        const withoutHeaders = (name: string, value: unknown) =>
+          name === 'header' ? undefined : value
         return JSON.parse(JSON.stringify({ users, roles, auth, alarms }, withoutHeaders))
       }
       const before = await lasting()

@@ -2,6 +2,7 @@
 // files.
 import { EventEmitter } from 'node:events'
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { createServer } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, expect, test } from 'vitest'
@@ -21,9 +22,9 @@ test('network byte counters are found by their column names', () => {
 })
 
 test('descriptors are spare until a quarter of the limit are clients, and again when one leaves', () => {
-  const server = new EventEmitter()
+  const server = createServer()
   const hasSpare = spareDescriptorCheck(server, 8)
-  const clients = [new EventEmitter(), new EventEmitter()]
+  const clients = [new EventEmitter(), new EventEmitter()] as const
   expect(clients.map((client) => server.emit('connection', client) && hasSpare())).toEqual([
     true,
     false,
