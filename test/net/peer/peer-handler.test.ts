@@ -144,7 +144,7 @@ describe('streams', () => {
     {},
     { Connection: 'keep-alive', TE: 'chunked' },
   ])('have no chunks over HTTP/1.0, and turn off buffering in a proxy (%j)', async (more) => {
-    const own = await startMember(2, { timings: { linkHeartbeatMs: 60_000, streamIdleMs: 100 } })
+    const own = await startMember(2, { timings: { linkHeartbeatMs: 60_000, streamIdleMs: 10 } })
     onTestFinished(() => own.stop())
     own.transport.addPeer(id(1), ['http://127.0.0.1:1'])
     const socket = connect(own.port, '127.0.0.1').setEncoding('latin1')

@@ -9,8 +9,11 @@ import { OutgoingStream } from './outgoing-stream.js'
 import { STREAM_NAMES, type StreamKind } from './stream-kind.js'
 import { isChunked } from './stream-response.js'
 
-/** Read timeouts that a stream over HTTP/1.0 must outlast before it carries Raft messages. */
-const TRIAL_TIMEOUTS = 2
+/**
+ * Read timeouts that a stream over HTTP/1.0 must outlast before it carries Raft messages. The
+ * peer's timeout may be several times this member's.
+ */
+const TRIAL_TIMEOUTS = 24
 
 interface StreamWriterOptions {
   readonly context: PeerContext
