@@ -22,6 +22,8 @@ const MESSAGES = [
 const [PLAIN_PORTS, NAMED_PORTS] = [[2380, 2480, 2580] as const, [3380, 3480] as const]
 const SECURE_PORTS = [4380, 4480, 4580] as const
 const STRANGE_PORT = 5380
+/** Official builds have only this one. Debian's can use libc's, whose errors name no server. */
+const GO_RESOLVER = 'GODEBUG=netdns=go'
 
 const records = [
   ...PLAIN_PORTS.map((port) => `--srv-host=_etcd-server._tcp.plain.test,m.plain.test,${port}`),
@@ -67,7 +69,7 @@ describeWith(['daemon', 'etcd', 'etcdctl', 'dnsmasq', 'unshare', 'ip'], 'discove
       {
         clientUrl: `http://127.0.0.1:${port + 1}`,
         peerUrl: `${scheme}://127.0.0.1:${port}`,
-        within: [...network.within, 'env', `SSL_CERT_FILE=${authority.caFile}`],
+        within: [...network.within, 'env', GO_RESOLVER, `SSL_CERT_FILE=${authority.caFile}`],
       },
     )
   }
