@@ -37,13 +37,13 @@ export class TestClient implements WatchSink {
     hub: WatchHub,
     options: { limit?: number; isZeroCopy?: boolean } & Pick<
       WatchStreamOptions,
-      'mayWatch' | 'mayGoOn'
+      'mayWatch' | 'mayGoOn' | 'needsSmallResponses'
     > = {},
   ) {
     this.limit = options.limit ?? 1_000_000_000
     this.isZeroCopy = options.isZeroCopy ?? false
-    const { mayWatch, mayGoOn } = options
-    this.stream = hub.open({ sink: this, mayWatch, mayGoOn })
+    const { mayWatch, mayGoOn, needsSmallResponses } = options
+    this.stream = hub.open({ sink: this, mayWatch, mayGoOn, needsSmallResponses })
   }
 
   sendEncoded(parts: readonly Uint8Array[]): boolean {
