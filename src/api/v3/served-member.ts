@@ -149,7 +149,6 @@ export interface ServedMember {
         readonly sink: WatchResponses
         readonly beforeRecheck?: (revision: number) => void
         readonly needsCompactRevision?: boolean
-        readonly needsSmallResponses?: boolean
         readonly onCanceled?: () => void
       } & Partial<WatchPermissions>,
     ): OpenWatches

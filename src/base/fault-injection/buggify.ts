@@ -141,7 +141,6 @@ export type ThresholdName =
   | 'watch/recent-slack'
   | 'watch/removals-per-pass'
   | 'watch/response-revisions'
-  | 'watch/small-response-bytes'
   | 'watch/stream-bytes'
   | 'watch/stream-responses'
   | 'watch/watchers-per-pass'

@@ -3,12 +3,7 @@ import { invariant } from '../../base/invariant.js'
 import { IntervalMap } from '../../core/mvcc/interval-map.js'
 import { RevisionTail } from './revision-tail.js'
 import type { EventField, SharedEvent } from './shared-event.js'
-import {
-  BATCH_EVENTS_MAX,
-  EVENT_OBJECT_BYTES,
-  EVENT_OVERHEAD_BYTES,
-  SMALL_RESPONSE_BYTES,
-} from './watch-limits.js'
+import { BATCH_EVENTS_MAX, EVENT_OBJECT_BYTES, EVENT_OVERHEAD_BYTES } from './watch-limits.js'
 import type { Watcher } from './watcher.js'
 
 /** With more groups, the rest of a revision that overfills the batch is listed only once. */
@@ -17,7 +12,7 @@ const FEW_GROUPS = 8
 const LARGE_REVISION_BYTES = 256 * 1024
 
 /** Unsynced watchers with the same position, range and settings. They share one response body. */
-export class CatchUpGroup {
+class CatchUpGroup {
   readonly watchers: Watcher[]
   /** Events as fields of a response, in order, without those of the batch's tail. */
   readonly fields: EventField[] = []
@@ -27,9 +22,6 @@ export class CatchUpGroup {
   nextRevision = 0
   revisionCount = 0
   lastRevision = 0
-  /** Where small responses can end: after `end` fields, which complete `revision`. */
-  readonly splits: Readonly<{ end: number; revision: number }>[] = []
-  bytesSinceSplit = 0
 
   constructor(watcher: Watcher) {
     this.watchers = [watcher]
@@ -60,7 +52,6 @@ export class CatchUpBatch {
   readonly #previousInterests = new IntervalMap<CatchUpGroup>()
   readonly #fieldsMax = threshold('watch/batch-events', BATCH_EVENTS_MAX)
   readonly #largeBytes = threshold('watch/large-revision-bytes', LARGE_REVISION_BYTES)
-  readonly #splitBytes = threshold('watch/small-response-bytes', SMALL_RESPONSE_BYTES)
   readonly tail = new RevisionTail()
   readonly isZeroCopy: boolean
   /** Maximum memory of one revision's events; see `isOversized`. */
@@ -89,7 +80,6 @@ export class CatchUpBatch {
     if (!sample.accepts(event) || !this.#maybeEnter(group, modRevision)) return
     const field = this.#options.fieldOf(shared, sample.settings.wantsPrevious)
     group.fields.push(field)
-    group.bytesSinceSplit += field.length
     this.#fieldCount++
     if (field.length > this.#currentBytes) this.#currentBytes = field.length
   }
@@ -212,10 +202,6 @@ export class CatchUpBatch {
       return false
     }
     if (++group.revisionCount === revisionsMax) this.#hasFullGroup = true
-    if (group.bytesSinceSplit >= this.#splitBytes) {
-      group.splits.push({ end: group.fields.length, revision: group.lastRevision })
-      group.bytesSinceSplit = 0
-    }
     group.lastRevision = revision
     return true
   }

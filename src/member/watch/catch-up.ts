@@ -2,7 +2,7 @@ import { buggify, mark, threshold } from '../../base/fault-injection/buggify.js'
 import { invariant } from '../../base/invariant.js'
 import type { MemoryBudget } from '../../base/scheduling/memory-budget.js'
 import type { Log } from '../../ports/log.js'
-import { CatchUpBatch, type CatchUpGroup } from './catch-up-batch.js'
+import { CatchUpBatch } from './catch-up-batch.js'
 import { CatchUpOrder } from './catch-up-order.js'
 import { contentOfFields, type EventContent, type EventDelivery } from './event-delivery.js'
 import type { PermissionRecheck } from './permission-recheck.js'
@@ -401,9 +401,8 @@ export class CatchUp {
         content ??= contentOfFields(batch.fieldsOf(group))
         if (content.bytes > 0) {
           if (watcher.stream.isBlocked) continue
-          const rest = this.#sendSplits(watcher, group, content)
-          watcher.headerRevision = Math.max(this.#revisionNow(), batch.nextRevision - 1)
-          this.#delivery.sendMany(watcher, rest, watcher.headerRevision)
+          const revision = Math.max(this.#revisionNow(), batch.nextRevision - 1)
+          this.#delivery.sendMany(watcher, content, revision)
           bytes += content.bytes
           // Unlike a live response, this one can end before the revision in its header.
           watcher.sentRevision = group.lastRevision
@@ -412,22 +411,6 @@ export class CatchUp {
       }
     }
     if (unservedOf(this.#kept).length === 0) this.#kept = undefined
-  }
-
-  /**
-   * Sends all but the last of the small responses, if the stream needs them, and returns the rest.
-   * Clients resume from a header's revision, so each header names its last event's, as in a live
-   * response. A watcher's header revisions must not decrease, so earlier events stay together.
-   */
-  #sendSplits(watcher: Watcher, { splits }: CatchUpGroup, content: EventContent): EventContent {
-    if (!watcher.stream.needsSmallResponses) return content
-    let start = 0
-    for (const { end, revision } of splits) {
-      if (revision < watcher.headerRevision) continue
-      this.#delivery.sendMany(watcher, contentOfFields(content.fields.slice(start, end)), revision)
-      start = end
-    }
-    return start === 0 ? content : contentOfFields(content.fields.slice(start))
   }
 
   #advance(watcher: Watcher, nextRevision: number): void {

@@ -25,8 +25,6 @@ export const EVENT_OBJECT_BYTES = 200
  * because it is never split. etcd has no such limit.
  */
 export const RESPONSE_BYTES_MAX = 64 * 1024 * 1024
-/** A stream that `needsSmallResponses` gets a new response after this many bytes of events. */
-export const SMALL_RESPONSE_BYTES = 1024 * 1024
 /** The reduced limit once WAITING_BYTES_MAX are queued for all slow clients together. */
 export const RESPONSE_BYTES_MIN = 1024 * 1024
 export const WAITING_BYTES_MAX = 256 * 1024 * 1024

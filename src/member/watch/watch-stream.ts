@@ -44,8 +44,6 @@ export interface WatchStreamOptions {
   readonly beforeRecheck?: ((revision: number) => void) | undefined
   /** Whether a watch that loses its permission reports its next revision as compacted. */
   readonly needsCompactRevision?: boolean | undefined
-  /** Whether a watcher that has fallen behind gets a large batch as several responses. */
-  readonly needsSmallResponses?: boolean | undefined
   /** Called after each response that cancels or rejects a watch. It may close the stream. */
   readonly onCanceled?: (() => void) | undefined
 }
@@ -57,7 +55,6 @@ const DUPLICATE_ID = 'mvcc: duplicate watch ID provided on the WatchStream'
 export class WatchStream {
   readonly beforeRecheck: WatchStreamOptions['beforeRecheck']
   readonly isZeroCopy: boolean
-  readonly needsSmallResponses: boolean
   readonly #host: WatchHost
   readonly #sink: WatchSink
   readonly #mayWatch: WatchStreamOptions['mayWatch']
@@ -91,7 +88,6 @@ export class WatchStream {
     this.#host = host
     this.#sink = options.sink
     this.isZeroCopy = options.sink.isZeroCopy === true
-    this.needsSmallResponses = options.needsSmallResponses === true
     this.#mayWatch = options.mayWatch
     this.#mayGoOn = options.mayGoOn
     this.#needsCompactRevision = options.needsCompactRevision === true
@@ -299,8 +295,7 @@ export class WatchStream {
       }),
     )
     this.#watchers.set(id, watcher)
-    watcher.headerRevision = this.#host.revision()
-    this.#sendControl(watcher.headerRevision, { watchId: id, created: true })
+    this.#sendControl(this.#host.revision(), { watchId: id, created: true })
     this.#host.add(watcher)
   }
 

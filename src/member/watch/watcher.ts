@@ -26,7 +26,6 @@ export interface WatcherStream {
   /** The client has to read before more is sent. */
   readonly isBlocked: boolean
   readonly isZeroCopy: boolean
-  readonly needsSmallResponses: boolean
   /** Number of unsynced watchers; maintained by `WatcherSets`. */
   unsyncedCount: number
   /**
@@ -67,8 +66,6 @@ export class Watcher {
   isQuiet = true
   /** The revision of the last event that it was sent; 0 before the first. */
   sentRevision = 0
-  /** The revision in the header of its `created` response, or of its last catch-up response. */
-  headerRevision = 0
   /** Its matching events, while a transaction with several events is being delivered. */
   matched: SharedEvent[] | undefined = undefined
 

@@ -22,8 +22,6 @@ export interface WatchClientTraits {
   readonly logsInAfterUnavailable: boolean
   /** python-etcd3 reports a cancelled watch to its caller only if it has a compact revision. */
   readonly needsCompactRevision: boolean
-  /** Some clients of the JSON gateway parse an incomplete response again after each chunk. */
-  readonly needsSmallResponses: boolean
 }
 
 /** Recognizes the client's family by the transport and the metadata of its call. */
@@ -35,6 +33,5 @@ export function watchClientTraits(
     endsWithLastWatch: call instanceof MemoryCall,
     logsInAfterUnavailable: isGoClient(call),
     needsCompactRevision: call.metadata('user-agent')?.includes('grpc-python') === true,
-    needsSmallResponses: call instanceof MemoryCall && call.remoteAddress !== EMBEDDED_ADDRESS,
   }
 }

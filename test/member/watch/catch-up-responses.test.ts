@@ -29,40 +29,6 @@ test('ten puts of a mebibyte come as one response, or as fragments of one', () =
   for (const parts of cut.parts) expect(Buffer.concat(parts).length).toBeLessThan(FRAGMENT_BYTES)
 })
 
-/** Each response as the revision in its header, followed by those of its events. */
-const revisions = (client: TestClient) =>
-  client
-    .take()
-    .map(({ header, events }) => [header?.revision, ...events.map(({ kv }) => kv?.modRevision)])
-
-test('small responses are queued together, and end between revisions', () => {
-  const { hub, store, put, commit, settle } = setUp()
-  const client = new TestClient(hub, { needsSmallResponses: true, limit: 1 })
-  client.create({ key: 'a', end: 'c' })
-  settle()
-  client.isSlow = true
-  put('a', 'blocks the stream')
-  commit({ key: 'a', value: MEBIBYTE }, { key: 'b', value: MEBIBYTE })
-  for (const value of ['', MEBIBYTE, MEBIBYTE]) put('a', value)
-  put('z', '')
-  client.read()
-  settle()
-  store.compact(store.currentRevision)
-  client.read()
-  settle()
-  expect(revisions(client)).toEqual([[1], [2, 2], [3, 3, 3], [5, 4, 5], [7, 6]])
-})
-
-test('the header revisions of small responses never decrease', () => {
-  const { hub, put, settle } = setUp({ revisionsPerResponseMax: 3 })
-  for (let at = 0; at < 2; at++) put('a', MEBIBYTE)
-  const client = new TestClient(hub, { needsSmallResponses: true })
-  client.create({ key: 'a', from: 1 })
-  for (let at = 0; at < 4; at++) put('a', MEBIBYTE)
-  settle()
-  expect(revisions(client)).toEqual([[3], [3, 2, 3], [7, 4], [7, 5, 6, 7]])
-})
-
 test('a response has up to 1,000 matching revisions, and never splits one', () => {
   const { hub, commit, settle } = setUp()
   for (let at = 0; at < 1_500; at++) {

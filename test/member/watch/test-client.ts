@@ -37,13 +37,13 @@ export class TestClient implements WatchSink {
     hub: WatchHub,
     options: { limit?: number; isZeroCopy?: boolean } & Pick<
       WatchStreamOptions,
-      'mayWatch' | 'mayGoOn' | 'needsSmallResponses'
+      'mayWatch' | 'mayGoOn'
     > = {},
   ) {
     this.limit = options.limit ?? 1_000_000_000
     this.isZeroCopy = options.isZeroCopy ?? false
-    const { mayWatch, mayGoOn, needsSmallResponses } = options
-    this.stream = hub.open({ sink: this, mayWatch, mayGoOn, needsSmallResponses })
+    const { mayWatch, mayGoOn } = options
+    this.stream = hub.open({ sink: this, mayWatch, mayGoOn })
   }
 
   sendEncoded(parts: readonly Uint8Array[]): boolean {

@@ -80,10 +80,7 @@ function play(commands: readonly Command[]): void {
     revisionsPerResponseMax: 4,
     progressIntervalMs: 100,
   })
-  const clients = Array.from(
-    { length: CLIENTS },
-    (_, at) => new TestClient(hub, { limit: 400, needsSmallResponses: at === 0 }),
-  )
+  const clients = Array.from({ length: CLIENTS }, () => new TestClient(hub, { limit: 400 }))
   const asked: CreateOptions[][] = clients.map(() => [])
   const closed = new Set<number>()
   let nowMs = 0
@@ -159,7 +156,6 @@ const SMALL_LIMITS = {
   'watch/large-revision-bytes': 30,
   'watch/live-bytes': 1,
   'watch/pass-bytes': 50,
-  'watch/small-response-bytes': 1,
 }
 
 test.each<[string, Record<string, number>]>([

@@ -188,7 +188,7 @@ export class WatchClient {
           leave()
           return
         }
-        stream = member.hub.open({ sink, needsSmallResponses: true, ...this.#rightsAt(member) })
+        stream = member.hub.open({ sink, ...this.#rightsAt(member) })
         stream.onRequest(
           rpc.WatchRequest.create({
             createRequest: rpc.WatchCreateRequest.create({

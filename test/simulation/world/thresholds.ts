@@ -73,7 +73,6 @@ const CHOICES: Readonly<Record<ThresholdName, readonly number[]>> = {
   'watch/recent-slack': [1, 8],
   'watch/removals-per-pass': [1],
   'watch/response-revisions': [2, 5, 20],
-  'watch/small-response-bytes': BYTES,
   'watch/stream-bytes': [300, 4000],
   'watch/stream-responses': [2, 8],
   'watch/watchers-per-pass': [1, 3],

@@ -53,7 +53,6 @@ export function watchMethods(context: ServiceContext, guard: LeaderGuard): RpcMe
           sink: call,
           beforeRecheck,
           needsCompactRevision: client.needsCompactRevision,
-          needsSmallResponses: client.needsSmallResponses,
           onCanceled: () => {
             hasCanceled = true
             maybeEnd()
