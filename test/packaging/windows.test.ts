@@ -141,8 +141,13 @@ test('other processes are kept off the directories of a running member', async (
   const wal = ['--wal-dir', 'D:\\wal']
   const member = await serve(...first.flags, ...wal)
   cpSync(wine.onLinux(first.dataDir), wine.onLinux(second.dataDir), { recursive: true })
-  for (const { dataDir } of [first, second])
-    await expect(serve(...second.flags, '--data-dir', dataDir, ...wal)).rejects.toThrow('is in use')
+  for (const { dataDir } of [first, second]) {
+    const outcome = await serve(...second.flags, '--data-dir', dataDir, ...wal).then(
+      (other) => `both started:\n${member.output()}\n${other.output()}`,
+      (error: Error) => error.message,
+    )
+    expect(outcome).toContain('is in use')
+  }
   const defragment = () => wine.run(shim('etcdutl'), 'defrag', '--data-dir', first.dataDir)
   await expect(defragment()).rejects.toThrow('is in use')
   await member.kill()
