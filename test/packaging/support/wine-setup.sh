@@ -6,7 +6,10 @@ root=$(cd "$(dirname "$0")/../../.." && pwd)
 drive=$WINEPREFIX/drive_c
 checkout=$1
 
-wine winecfg -v win10 >/dev/null 2>&1
+WINEDEBUG=fixme-all wine winecfg -v win10 >"$WINEPREFIX/setup.log" 2>&1 || {
+  cat "$WINEPREFIX/setup.log" >&2
+  exit 1
+}
 cd "$WINEPREFIX"
 # Drive Z: would make Linux's /proc and /tmp reachable.
 rm dosdevices/z:
