@@ -53,12 +53,14 @@ export class ValueCache {
     return new Uint8Array(slab.buffer, at + LENGTH_BYTES, length)
   }
 
-  /** Copies the value, unless it is too large. `main` must be above 0. */
+  /** Copies the value, unless it is too large or already cached. `main` must be above 0. */
   set(main: number, sub: number, value: Uint8Array): void {
     const { length } = value
     const bytes = LENGTH_BYTES + length
     if (sub >= SUBS || main >= MAIN_MAX || length > CACHED_BYTES_MAX || bytes > this.#slabBytes)
       return
+    // Concurrent lists miss the same rows. A copy for each would evict the rows that they read next.
+    if (this.get(main, sub) !== undefined) return
     if (this.#cells === NO_CELLS) this.#cells = new Float64Array(BUCKET_NUMBERS << this.#bucketBits)
     if (this.#slabs.length === 0 || this.#usedBytes + bytes > this.#slabBytes) this.#addSlab()
     const index = this.#slabs.length - 1

@@ -136,3 +136,20 @@ test('a replaced row is not cached', async () => {
   await new Promise((resolve) => backend.rows.getRows([2], [0], resolve, true))
   expect(read(2)).toBe('old from file')
 })
+
+test('the value cache stores a row once if concurrent reads have all missed it', () => {
+  const cache = new ValueCache(1_000_000)
+  const value = new Uint8Array(1000)
+  const mains = Array.from({ length: 500 }, (_, at) => at + 1)
+  for (const main of mains) for (let read = 0; read < 3; read++) cache.set(main, 0, value)
+  expect(mains.filter((main) => cache.get(main, 0) === undefined)).toEqual([])
+})
+
+test('the value cache stores an evicted row again', () => {
+  const cache = new ValueCache(1_000_000)
+  const value = new Uint8Array(4000).fill(7)
+  for (let main = 1; main <= 300; main++) cache.set(main, 0, value)
+  expect(cache.get(1, 0)).toBeUndefined()
+  cache.set(1, 0, value)
+  expect(cache.get(1, 0)).toEqual(value)
+})
