@@ -59,7 +59,7 @@ export class ValueCache {
     const bytes = LENGTH_BYTES + length
     if (sub >= SUBS || main >= MAIN_MAX || length > CACHED_BYTES_MAX || bytes > this.#slabBytes)
       return
-    // Concurrent lists miss the same rows. A copy for each would evict the rows that they read next.
+    // Concurrent lists miss the same rows, which never change. Copies would evict other rows.
     if (this.get(main, sub) !== undefined) return
     if (this.#cells === NO_CELLS) this.#cells = new Float64Array(BUCKET_NUMBERS << this.#bucketBits)
     if (this.#slabs.length === 0 || this.#usedBytes + bytes > this.#slabBytes) this.#addSlab()
