@@ -2,8 +2,8 @@ import { readFileSync } from 'node:fs'
 import { describe, expect, test } from 'vitest'
 import { sampled } from '../support/sampled.js'
 import { testSeed } from '../support/test-seed.mjs'
+import { expectSound, QUICK_SEEDS } from './expect-sound.js'
 import { completed, type SimulationOptions, swarm } from './options.js'
-import { reportFailure } from './report/failure-report.js'
 import { runSimulation } from './simulation.js'
 
 // Goal: clusters keep etcd's guarantees under every simulated fault, and runs are deterministic.
@@ -28,11 +28,6 @@ const regressions = readFileSync(new URL('./regressions.jsonl', import.meta.url)
   .filter((line) => line !== '')
   .map((line) => JSON.parse(line) as Regression)
 
-async function expectSound(seed: number, options = swarm(seed)): Promise<void> {
-  const result = await runSimulation({ seed, options })
-  expect(result.violation === undefined ? '' : reportFailure(result, options, '')).toBe('')
-}
-
 describe('a run', () => {
   test('is deterministic for a seed, and differs between seeds', async () => {
     const hashes = new Set<string>()
@@ -55,7 +50,7 @@ describe('a run', () => {
     await expectSound(seed, completed(options))
   })
 
-  const offsets = Array.from({ length: NEW_SEEDS }, (_, offset) => offset)
+  const offsets = Array.from({ length: NEW_SEEDS }, (_, offset) => offset).slice(QUICK_SEEDS)
   test.each(offsets)('with the test seed plus %i has no violation', async (offset) => {
     await expectSound(testSeed() + offset)
   })
