@@ -11,6 +11,9 @@ import { readFileSync } from 'node:fs'
 import { RELEASES, readSurface } from './check/releases.mjs'
 import { parseCommandLine } from './lib/command-line.mjs'
 
+/** The differences that are allowed from every release. */
+const ALWAYS_ALLOWED = new URL('../test/golden/surface-changes.txt', import.meta.url)
+
 /** The lines of a surface by section title. */
 function sections(surface) {
   const found = new Map()
@@ -37,7 +40,7 @@ function rulesIn(file) {
 }
 
 function compare({ name, released, now, changes }) {
-  const allowed = changes.flatMap(rulesIn)
+  const allowed = [ALWAYS_ALLOWED, ...changes].flatMap(rulesIn)
   const offered = sections(readFileSync(now, 'utf8'))
   let count = 0
   for (const [title, lines] of sections(released)) {
