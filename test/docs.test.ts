@@ -115,7 +115,7 @@ const OF_OTHER_PROGRAMS = new Set([
   // apt-get, and the runner of etcd's end-to-end suite
   ...['no-install-recommends', 'run', 'server', 'ctl'],
   // npm run release-check
-  ...['restart', 'list'],
+  ...['restart', 'list', 'keep-going'],
   // npm run archive, sha256sum, tar
   ...['packages', 'node', 'check', 'strip-components'],
   // useradd, systemctl

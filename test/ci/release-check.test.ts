@@ -2,8 +2,16 @@
 // interruption, and leaves no process behind. Method: the runner gets a table of stand-in commands, in a repository of its own.
 import { execFileSync, spawn } from 'node:child_process'
 import { once } from 'node:events'
-import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
-import { dirname, join, resolve } from 'node:path'
+import {
+  existsSync,
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  writeFileSync,
+} from 'node:fs'
+import { basename, dirname, join, resolve } from 'node:path'
 import { describe, expect, onTestFinished, test } from 'vitest'
 import { isRunning } from './is-running.js'
 
@@ -56,21 +64,38 @@ describe.runIf(process.platform === 'linux')('release-check', () => {
       suite('absent', 'true', { needs: ['bash', 'no-such-program', '/no/such/file'] }),
       suite('good'),
     )
-    const first = await run()
+    const first = await run('--keep-going')
     expect(first).toMatchObject({ last: '1 passed, 2 failed, 0 skipped', code: 1 })
     expect(first.output).toMatch(/^absent +failed +needs no-such-program, \/no\/such\/file$/m)
     expect(first.output).toMatch(/^bad +failed +[\d.]+ +([\da-f]{7}\S*|unknown) +exited with 3/m)
     expect(read('bad.log')).toBe('why')
-    expect(await run()).toMatchObject({ last: first.last, code: 1 })
+    expect(await run('--keep-going')).toMatchObject({ last: first.last, code: 1 })
     expect(await run('good')).toMatchObject({ code: 0 })
-    await run('--restart')
+    await run('--restart', '--keep-going')
     expect(ran()).toBe('bad good good bad good')
+  })
+
+  test('runs the shortest suites first, and stops at a failure until its cause has changed', async () => {
+    const { run, write, ran } = prepare(
+      suite('long', 'true', { minutes: 30 }),
+      suite('bad', 'test -e test/fixed', { minutes: 2, files: ['test/'] }),
+      suite('short'),
+    )
+    const { output, code } = await run()
+    expect(code).toBe(1)
+    expect(output).toContain('Stopping at bad. Use --keep-going')
+    expect(await run()).toMatchObject({ code: 1 })
+    expect(ran()).toBe('short bad')
+    write('test/fixed', '')
+    expect(await run()).toMatchObject({ code: 0 })
+    expect(ran()).toBe('short bad bad long')
   })
 
   test('fails if a standard or a named suite cannot run, or has no result', async () => {
     const needs = ['no-such-program']
     const standard = prepare(suite('good'), suite('absent', 'true', { needs }))
-    expect(await standard.run()).toMatchObject({ last: '1 passed, 1 failed, 0 skipped', code: 1 })
+    expect(await standard.run()).toMatchObject({ last: '0 passed, 2 failed, 0 skipped', code: 1 })
+    expect(standard.ran()).toBe('')
     const { run } = prepare(suite('good'), suite('absent', 'true', { needs, isOptional: true }))
     expect(await run('--list')).toMatchObject({ code: 1 })
     expect(await run('--all')).toMatchObject({ last: '1 passed, 0 failed, 1 skipped', code: 0 })
@@ -107,6 +132,40 @@ describe.runIf(process.platform === 'linux')('release-check', () => {
     expect(ran()).toBe('good')
   })
 
+  test('keeps a result after a change to comments, types or the version', async () => {
+    const { run, write, ran } = prepare(suite('good'))
+    const source = (version: string, comment: string) =>
+      `${comment}\nexport const PROJECT_VERSION = '${version}'`
+    write('src/base/version.ts', source('1.0.0', '/** Before. */'))
+    await run()
+    write('src/base/version.ts', source('1.1.0', '// After.\ntype Unused = string'))
+    expect(await run()).toMatchObject({ code: 0 })
+    expect(ran()).toBe('good')
+  })
+
+  test.each([
+    'test/own/main.test.ts',
+    'test/shared/imported.ts',
+    'docs/runbook.md',
+  ])('discards only the results of the suites that depend on %s', async (path) => {
+    const files = ['test/own/', 'docs/runbook.md']
+    const { run, write, ran } = prepare(suite('own', 'true', { files }), suite('other'))
+    write('test/own/main.test.ts', "import '../shared/imported.js'")
+    write('test/shared/imported.ts', 'before')
+    await run()
+    write(path, 'edited')
+    expect((await run('--list')).output).toMatch(/^own +failed +a file of the suite has changed/m)
+    await run()
+    expect(ran()).toBe('own other own')
+  })
+
+  test('discards a result of another Node.js version', async () => {
+    const { run, read, write } = prepare(suite('good'))
+    await run()
+    write('state.json', read('state.json').replace(process.version, 'v18.0.0'))
+    expect((await run('--list')).output).toMatch(/^good +failed +Node\.js has changed since /m)
+  })
+
   test('fails if the shipped code changes during the run', async () => {
     const { run } = prepare(suite('editor', 'echo edited >package.json'), suite('later'))
     expect(await run()).toMatchObject({ last: '0 passed, 2 failed, 0 skipped', code: 1 })
@@ -134,15 +193,23 @@ describe.runIf(process.platform === 'linux')('release-check', () => {
     expect(await run('three')).toMatchObject({ code: 2 })
   })
 
-  test('runs a background suite alongside the next one, but not alongside an exclusive one', async () => {
+  test('runs the heavy suites alongside each other, but not alongside any other suite', async () => {
+    const heavy = { isHeavy: true, minutes: 2 }
     const { run } = prepare(
-      suite('soak', 'until [ -e next ]; do sleep 0.05; done; sleep 0.2; touch soaked', {
-        background: true,
-      }),
-      suite('next', 'touch next'),
-      suite('last', 'test -e soaked', { exclusive: true }),
+      suite('soak', 'until [ -e next ]; do sleep 0.05; done; sleep 0.2; touch soaked', heavy),
+      suite('first', 'sleep 0.2; test ! -e next'),
+      suite('last', 'test -e soaked', { minutes: 3 }),
+      suite('next', 'touch next', heavy),
     )
-    expect(await run()).toMatchObject({ last: '3 passed, 0 failed, 0 skipped', code: 0 })
+    expect(await run()).toMatchObject({ last: '4 passed, 0 failed, 0 skipped', code: 0 })
+  })
+
+  test('stops the other heavy suites when one fails', async () => {
+    const heavy = { isHeavy: true }
+    const { run } = prepare(suite('long', 'sleep 600', heavy), suite('bad', 'false', heavy))
+    const { output, code } = await run()
+    expect(code).toBe(1)
+    expect(output).toMatch(/^long +failed +not run yet/m)
   })
 
   test('kills the processes that a finished suite leaves behind', async () => {
@@ -167,6 +234,14 @@ describe.runIf(process.platform === 'linux')('release-check', () => {
     await expect.poll(() => isRunning(read('pid'))).toBe(false)
     expect(await run(...names)).toMatchObject({ last: '2 passed, 0 failed, 0 skipped', code: 0 })
     expect(ran()).toBe('first slow slow')
+  })
+
+  test("every path among a suite's own files exists", async () => {
+    const { SUITES } = await import(join(root, 'tools/release-check/suites.mjs'))
+    const prefixes: string[] = SUITES.flatMap(({ files }: { files: string[] }) => files)
+    const exists = (prefix: string) =>
+      readdirSync(join(root, dirname(prefix))).some((name) => name.startsWith(basename(prefix)))
+    expect(prefixes.filter((prefix) => !exists(prefix))).toEqual([])
   })
 
   test('does not pass SAMPLE_CASES on to its suites', () => {

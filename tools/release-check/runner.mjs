@@ -2,15 +2,18 @@
 import { spawn, spawnSync } from 'node:child_process'
 import * as fs from 'node:fs'
 import { delimiter, join } from 'node:path'
+import { changedInput, hashInputs } from './inputs.mjs'
 import { runInProcessGroup } from './process-group.mjs'
-import { hashShippedCode } from './shipped-code.mjs'
 
 const USAGE = `usage: npm run release-check                          run every standard suite that has no result for this code
        npm run release-check -- --all                 the same, and the optional suites too
+       npm run release-check -- --keep-going          continue after a suite has failed or cannot run
        npm run release-check -- SUITE...              run these suites again
        npm run release-check -- SUITE -- ARGUMENT...  run a suite with its own arguments, and save no result
        npm run release-check -- --restart             discard all results first
        npm run release-check -- --list                print and judge the results, and run nothing`
+
+const OPTIONS = ['--all', '--keep-going', '--list', '--restart', '--help']
 
 function isPresent(need) {
   if (need === 'root') return process.getuid() === 0
@@ -43,7 +46,10 @@ function updateState(file, change) {
 }
 
 /** Resolves to the suite's result, or to undefined if it was interrupted. */
-async function runSuite({ name, command, minutes }, { args, code, logFile, showsOutput, signal }) {
+async function runSuite(
+  { name, command, minutes },
+  { args, inputs, logFile, showsOutput, signal },
+) {
   const commit = currentCommit()
   const startedMs = Date.now()
   console.log(`${name}: started, takes about ${minutes} min, output in ${logFile}`)
@@ -59,19 +65,22 @@ async function runSuite({ name, command, minutes }, { args, code, logFile, shows
   const outcome = exit === 0 ? 'passed' : 'failed'
   console.log(`${name}: ${outcome}`)
   const note = exit === 0 ? '' : `exited with ${exit}; see ${logFile}`
-  return { outcome, seconds: Math.round((Date.now() - startedMs) / 1000), commit, code, note }
+  return { outcome, seconds: Math.round((Date.now() - startedMs) / 1000), commit, inputs, note }
 }
 
-/** Prints the table, and returns the exit code. Only an optional suite that is not in `names` may be skipped. */
+/** Only an optional suite that is not in `names` may be skipped. */
+const isRequired = (suite, names) => !suite.isOptional || names.includes(suite.name)
+
+/** Prints the table, and returns the exit code. */
 function printTable(suites, results, names) {
-  const code = hashShippedCode()
+  const inputs = hashInputs(suites)
   const rows = suites.map((suite) => {
     const result = results[suite.name]
-    if (result?.code !== code) {
-      const state = result ? `the shipped code has changed since ${result.commit}` : 'not run yet'
+    const changed = result && changedInput(result, inputs.get(suite.name))
+    if (result === undefined || changed !== undefined) {
+      const state = result ? `${changed} has changed since ${result.commit}` : 'not run yet'
       const note = skipReason(suite) ?? `${state}; takes about ${suite.minutes} min`
-      const isRequired = !suite.isOptional || names.includes(suite.name)
-      return [suite.name, isRequired ? 'failed' : 'skipped', '', '', note]
+      return [suite.name, isRequired(suite, names) ? 'failed' : 'skipped', '', '', note]
     }
     const { outcome, seconds, commit, note } = result
     return [suite.name, outcome, (seconds / 60).toFixed(1), commit, note]
@@ -87,11 +96,22 @@ function printTable(suites, results, names) {
   return count('failed') === 0 ? 0 : 1
 }
 
+/**
+ * The groups of suites that run one after another, the shortest first. The heavy suites share one group, and every other suite
+ * runs alone, because it has deadlines or rebuilds dist/.
+ */
+function schedule(suites) {
+  const heavy = suites.filter(({ isHeavy }) => isHeavy)
+  const groups = [...suites.filter(({ isHeavy }) => !isHeavy).map((suite) => [suite]), heavy]
+  const minutesOf = (group) => Math.max(0, ...group.map(({ minutes }) => minutes))
+  return groups.sort((a, b) => minutesOf(a) - minutesOf(b))
+}
+
 function parseArguments(words, suites) {
   const separator = words.includes('--') ? words.indexOf('--') : words.length
   const own = words.slice(0, separator)
   const args = words.slice(separator + 1)
-  const names = own.filter((word) => !['--all', '--list', '--restart', '--help'].includes(word))
+  const names = own.filter((word) => !OPTIONS.includes(word))
   const unknown = names.find((name) => !suites.some((suite) => suite.name === name))
   let error
   if (unknown !== undefined) error = `unknown suite or option: ${unknown}`
@@ -126,27 +146,43 @@ export async function releaseCheck(allSuites, directory, words) {
   })
 
   const interruption = new AbortController()
-  const { signal } = interruption
   for (const name of ['SIGINT', 'SIGTERM', 'SIGHUP']) process.on(name, () => interruption.abort())
-  const running = []
-  // dist/ was built from this code. After an edit during the run, no later result counts for the edited code.
-  const code = hashShippedCode()
-  for (const suite of suites) {
-    if (results()[suite.name]?.code === code || skipReason(suite) !== undefined) continue
-    if (suite.exclusive) await Promise.all(running)
-    if (signal.aborted) break
-    const logFile = join(directory, `${suite.name}${isPartial ? '-partial' : ''}.log`)
-    const run = runSuite(suite, { args, code, logFile, showsOutput: suites.length === 1, signal })
-    const saved = run.then((result) => {
-      if (result) update((state) => Object.assign(state.results, { [suite.name]: result }))
-    })
-    running.push(saved)
-    if (!suite.background) await saved
+  const failure = new AbortController()
+  const signal = AbortSignal.any([interruption.signal, failure.signal])
+  function stopAt({ name }) {
+    if (has('--keep-going') || signal.aborted) return
+    if (suites.length > 1) console.log(`Stopping at ${name}. Use --keep-going to run the others.`)
+    failure.abort()
   }
-  await Promise.all(running)
 
-  if (signal.aborted) console.log('Interrupted. Repeat the command to resume.')
+  // dist/ was built from this code. After an edit during the run, no later result counts for the edited code.
+  const inputs = hashInputs(suites)
+  const pending = []
+  for (const suite of suites) {
+    const result = results()[suite.name]
+    if (result !== undefined && changedInput(result, inputs.get(suite.name)) === undefined) {
+      if (result.outcome === 'failed') stopAt(suite)
+    } else if (skipReason(suite) === undefined) pending.push(suite)
+    else if (isRequired(suite, names)) stopAt(suite)
+  }
+
+  async function runAndSave(suite) {
+    const result = await runSuite(suite, {
+      args,
+      inputs: inputs.get(suite.name),
+      logFile: join(directory, `${suite.name}${isPartial ? '-partial' : ''}.log`),
+      showsOutput: suites.length === 1,
+      signal,
+    })
+    if (result) update((state) => Object.assign(state.results, { [suite.name]: result }))
+    if (result?.outcome === 'failed') stopAt(suite)
+  }
+  for (const group of schedule(pending))
+    if (!signal.aborted) await Promise.all(group.map(runAndSave))
+
+  const isInterrupted = interruption.signal.aborted
+  if (isInterrupted) console.log('Interrupted. Repeat the command to resume.')
   else update((state) => delete state.unfinished)
   const exitCode = printTable(suites, results(), names)
-  return signal.aborted ? 130 : exitCode
+  return isInterrupted ? 130 : exitCode
 }

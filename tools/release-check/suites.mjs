@@ -1,10 +1,10 @@
 /**
- * The suites of `npm run release-check`, in the order in which they start.
+ * The suites of `npm run release-check`. The runner starts the shortest first.
  *
  * `command` is a bash command, in which "$@" stands for the suite's own arguments. `minutes` is a rough duration on 2 vCPUs.
- * `needs` lists `root`, programs on the PATH, and paths. A `background` suite mostly waits or has a low priority, and runs alongside
- * the others. An `exclusive` suite starts only when no other suite is running. An `isOptional` suite runs only
- * by name or with --all.
+ * `needs` lists `root`, programs on the PATH, and paths. `files` lists the suite's own files by the start of their paths; the
+ * files that they import count too. An `isHeavy` suite keeps the CPU busy and has no tight deadline, so it runs alongside the
+ * other heavy suites. An `isOptional` suite runs only by name or with --all.
  */
 import { existsSync, readFileSync } from 'node:fs'
 
@@ -30,82 +30,115 @@ const BUILD_RELEASES = 'test/external/released.sh .tmp/gobin'
 /** Linux divides CPU time among sessions first, so `nice` alone would leave a suite half of it. */
 const LOW_PRIORITY = 'echo 19 2>/dev/null >/proc/self/autogroup; nice -n 19'
 
+/** Test programs and libraries that the suites start or load by their paths. */
+const COMMON_FILES = ['vitest.config.ts', 'test/support/', 'test/interop/support/']
+const GO_SUITE_FILES = ['test/external/etcd-suites.sh', 'test/external/etcd.sh']
+const RELEASE_FILES = ['test/external/released.sh', 'test/release/releases.txt']
+const EVERY_FILE = ['']
+const FUZZ_FILES = ['test/fuzz/', 'test/net/grpc/fuzz.test.ts', 'test/member/tenants/tenant-model']
+const FAULT_FILES = ['test/crash/faults', 'test/crash/shifted-clock.cjs']
+const INTEROP_FILES = ['test/interop/', 'test/external/', 'docs/']
+
 const GO_SUITE = ['root', 'go', 'unshare', 'ip', 'curl']
 const ETCD = ['etcd', 'etcdctl', 'etcd-3.5', 'etcd-3.6', 'etcd-3.7']
 const CGROUP_V2 = '/sys/fs/cgroup/cgroup.subtree_control'
 const MEMORY_CGROUP = ['root', existsSync(CGROUP_V2) ? CGROUP_V2 : '/sys/fs/cgroup/memory']
 const CONTAINERS = ['root', 'podman', 'runc', 'iptables', 'mmdebstrap']
 
-/** Standard suites that run alone, because they have deadlines or rebuild dist/. */
-const EXCLUSIVE = [
+/** Together, they must fit into three hours. */
+const STANDARD = [
   {
     name: 'e2e',
     minutes: 31,
+    files: ['test/external/e2e', ...GO_SUITE_FILES],
     needs: [...GO_SUITE, 'etcd-3.6', 'etcdctl-3.6'],
     command: 'test/external/e2e.sh "$@"',
   },
-  { name: 'robustness', minutes: 4, needs: GO_SUITE, command: 'test/external/robustness.sh "$@"' },
+  {
+    name: 'robustness',
+    minutes: 4,
+    files: ['test/external/robustness', ...GO_SUITE_FILES],
+    needs: GO_SUITE,
+    command: 'test/external/robustness.sh "$@"',
+  },
   {
     name: 'faults',
     minutes: 10,
+    files: FAULT_FILES,
     needs: ETCD,
     command: `FAULT_SECONDS=\${FAULT_SECONDS:-600} ${faults}`,
   },
-  { name: 'memory', minutes: 4, needs: MEMORY_CGROUP, command: memory(3) },
+  {
+    name: 'memory',
+    minutes: 4,
+    files: ['test/memory/small-memory.test.ts'],
+    needs: MEMORY_CGROUP,
+    command: memory(3),
+  },
   {
     name: 'floods',
     minutes: 1,
+    files: ['test/memory/floods-'],
     needs: MEMORY_CGROUP,
     command: `MEMORY_CGROUP=required FLOOD_FACTOR=10 ${vitest('memory', 'test/memory/floods-in-little-memory.test.ts')}`,
   },
   {
     name: 'watches',
     minutes: 22,
+    files: ['test/memory/deletion-', 'test/memory/watches-', 'docs/operate/troubleshooting.md'],
     needs: MEMORY_CGROUP,
     command: `MEMORY_CGROUP=required ${vitest('memory', '--maxWorkers=1 test/memory/{deletion,watches}-in-little-memory.test.ts')}`,
   },
   {
     name: 'installation',
     minutes: 9,
+    files: [],
     command: 'tools/package/install-ways.sh "$@"',
   },
   {
     name: 'packages',
     minutes: 2,
+    files: [
+      'test/packaging/archive',
+      'test/packaging/git-url',
+      'test/packaging/debian',
+      'test/packaging/support/',
+    ],
     needs: ['root', 'systemd-nspawn', 'mmdebstrap', '/usr/bin/etcd'],
     command: vitest('packaging', 'test/packaging/{archive,git-url,debian-package}.test.ts'),
   },
-]
-
-/** The other standard suites. With those above, they must fit into about two hours. */
-const SHARED = [
   {
     name: 'simulation',
     minutes: 15,
-    background: true,
+    files: ['test/simulation/'],
+    isHeavy: true,
     command: `${LOW_PRIORITY} ${vitest('simulation', '--maxWorkers=1 --testTimeout=7200000')}`,
   },
   {
     name: 'damage',
     minutes: 43,
-    background: true,
+    files: ['test/crash/corruption'],
+    isHeavy: true,
     command: vitest('crash', 'test/crash/corruption'),
   },
   {
     name: 'upgrades',
     minutes: 8,
+    files: ['test/release/', 'docs/reference/', 'docs/man/', ...RELEASE_FILES],
     needs: ETCD,
     command: `${BUILD_RELEASES} && ${vitest('release')}`,
   },
   {
     name: 'slow-interop',
     minutes: 5,
+    files: ['test/interop/', 'test/external/'],
     // Without `needs`, one missing program fails its own file instead of skipping all files.
     command: `INTEROP_LONG=true INTEROP_WORKERS=\${INTEROP_WORKERS:-2} ${vitest('interop', SLOW_INTEROP + LONG_INTEROP)}`,
   },
   {
     name: 'docker',
     minutes: 12,
+    files: ['test/packaging/docker', 'test/packaging/support/'],
     needs: [
       'root',
       'dockerd',
@@ -122,13 +155,15 @@ const SHARED = [
   {
     name: 'unit',
     minutes: 2,
+    files: EVERY_FILE,
     needs: ['.tmp/node/image/bin/node'],
     command: `PATH="$PWD/.tmp/node/image/bin:$PATH" ${vitest('unit', '--project slow --project alone')}`,
   },
-  { name: 'fuzz', minutes: 1, command: fuzz(200_000) },
+  { name: 'fuzz', minutes: 1, files: FUZZ_FILES, command: fuzz(200_000) },
   {
     name: 'arm64',
     minutes: 2,
+    files: ['test/packaging/arm64', 'test/packaging/support/'],
     needs: [
       'qemu-aarch64',
       '/usr/aarch64-linux-gnu/lib/libstdc++.so.6',
@@ -139,6 +174,7 @@ const SHARED = [
   {
     name: 'windows',
     minutes: 4,
+    files: ['test/'],
     needs: ['wine', 'wineserver', 'ld', 'git'],
     command: vitest('packaging', 'test/packaging/windows.test.ts'),
   },
@@ -146,50 +182,79 @@ const SHARED = [
 
 /** Long variants, and suites for a release that changes what they test. */
 const OPTIONAL = [
-  { name: 'soak', minutes: 120, background: true, command: 'node bench/scenarios/soak.mjs "$@"' },
+  {
+    name: 'soak',
+    minutes: 120,
+    files: ['bench/scenarios/soak', 'bench/lib/'],
+    command: 'node bench/scenarios/soak.mjs "$@"',
+  },
   {
     name: 'faults-long',
     minutes: 60,
+    files: FAULT_FILES,
     needs: ETCD,
     command: `FAULT_SECONDS=\${FAULT_SECONDS:-3600} ${faults}`,
   },
-  { name: 'memory-long', minutes: 20, needs: MEMORY_CGROUP, command: memory(10) },
-  { name: 'fuzz-long', minutes: 20, command: fuzz(1_000_000) },
-  { name: 'faults-kills', minutes: 15, needs: ETCD, command: `FAULT_CLUSTERS=kills ${faults}` },
+  {
+    name: 'memory-long',
+    minutes: 20,
+    files: ['test/memory/small-memory.test.ts'],
+    needs: MEMORY_CGROUP,
+    command: memory(10),
+  },
+  { name: 'fuzz-long', minutes: 20, files: FUZZ_FILES, command: fuzz(1_000_000) },
+  {
+    name: 'faults-kills',
+    minutes: 15,
+    files: FAULT_FILES,
+    needs: ETCD,
+    command: `FAULT_CLUSTERS=kills ${faults}`,
+  },
   {
     name: 'faults-versions',
     minutes: 10,
+    files: [...FAULT_FILES, ...RELEASE_FILES],
     needs: ETCD,
     command: `${BUILD_RELEASES} && FAULT_CLUSTERS=versions FAULT_SECONDS=\${FAULT_SECONDS:-600} ${faults}`,
   },
   {
     name: 'outages',
     minutes: 10,
+    files: ['test/crash/outages', 'test/external/go-client'],
     needs: ['etcdctl', 'go-client'],
     command: `INTEROP_LONG=true ${vitest('crash', 'test/crash/outages.test.ts')}`,
   },
   {
     name: 'interop',
     minutes: 90,
+    files: INTEROP_FILES,
     needs: [...ETCD, 'etcd-2.3', 'go-client', 'jetcd-client', 'helm', 'patroni', 'chromium'],
     command: `INTEROP_LONG=true INTEROP_CHECK_PERF=true ${vitest('interop')}`,
   },
-  { name: 'simulation-coverage', minutes: 20, command: 'npm run sim -- --nightly "$@"' },
+  {
+    name: 'simulation-coverage',
+    minutes: 20,
+    files: ['test/simulation/'],
+    command: 'npm run sim -- --nightly "$@"',
+  },
   {
     name: 'differential',
     minutes: 20,
+    files: ['test/interop/differential'],
     needs: ['etcd-3.7'],
     command: `DIFFERENTIAL_SCRIPTS=100 DIFFERENTIAL_SHRINK_SECONDS=900 ${vitest('interop', 'test/interop/differential')}`,
   },
   {
     name: 'odd-input',
     minutes: 20,
+    files: ['test/interop/odd-input'],
     needs: ['etcd-3.7'],
     command: `ODD_SCRIPTS=100 ${vitest('interop', 'test/interop/odd-input')}`,
   },
   {
     name: 'bbolt',
     minutes: 20,
+    files: ['test/store/bolt/', 'test/interop/storage/bolt-stores'],
     needs: ['etcdutl-3.7'],
     command: `EXAMPLES=all BOLT_FUZZ_RUNS=100000 ${vitest('unit', '--testTimeout=3600000 test/store/bolt/bolt-check.test.ts')} &&
       BOLT_STORES=10000 ${vitest('interop', 'test/interop/storage/bolt-stores.test.ts')}`,
@@ -197,48 +262,54 @@ const OPTIONAL = [
   {
     name: 'minio',
     minutes: 5,
+    files: ['test/interop/storage/minio'],
     needs: ['minio', 'mc'],
     command: `INTEROP_MINIO=true ${vitest('interop', 'test/interop/storage/minio.test.ts')}`,
   },
   {
     name: 'browsers',
     minutes: 10,
+    files: ['test/browsers/'],
     needs: ['etcdctl', 'chromium', 'firefox-esr', 'WebKitWebDriver', 'Xvfb'],
     command: vitest('browsers'),
   },
   {
     name: 'places',
     minutes: 15,
+    files: ['test/packaging/'],
     needs: [...CONTAINERS, 'systemd-nspawn', 'etcd'],
     command: vitest('packaging', "--exclude '**/{arm64,docker,windows}.test.ts'"),
   },
   {
     name: 'kubernetes',
     minutes: 60,
+    files: ['test/kubernetes/', 'docs/operate/kubeadm.md', 'docs/operate/kubernetes.md'],
     needs: [...CONTAINERS, 'nft', 'micromamba', 'go', 'helm', 'helm-3', 'etcd-3.6'],
     command: 'vitest run --config test/kubernetes/vitest.config.ts "$@"',
   },
   {
     name: 'other-projects',
     minutes: 40,
+    files: ['test/external/other-projects', ...GO_SUITE_FILES],
     needs: [...GO_SUITE, 'cargo', 'protoc'],
     command: 'test/external/other-projects.sh "$@"',
   },
   {
     name: 'examples',
     minutes: 1,
+    files: ['tools/check/lint-examples.sh'],
     needs: ['systemd-analyze', 'docker-compose', 'python3'],
     command: 'tools/check/lint-examples.sh "$@"',
   },
   {
     name: 'mutants',
     minutes: 60,
+    files: ['test/', 'tools/check/mutants/'],
     command: '[ $# -gt 0 ] || set -- --sample 150; node tools/check/mutants/run.mjs "$@"',
   },
 ]
 
 export const SUITES = [
-  ...EXCLUSIVE.map((suite) => ({ ...suite, exclusive: true })),
-  ...SHARED,
+  ...STANDARD,
   ...OPTIONAL.map((suite) => ({ ...suite, isOptional: true })),
-]
+].map((suite) => ({ ...suite, files: [...suite.files, ...COMMON_FILES] }))
