@@ -1,4 +1,4 @@
-import { FifoQueue } from './deficit-round-robin.js'
+import { FifoQueue } from './fifo-queue.js'
 
 /** Client id of the member's internal requests. They have priority over all clients. */
 export const NO_CLIENT = ''

@@ -1,7 +1,8 @@
 import { buggify, mark, threshold } from '../../base/fault-injection/buggify.js'
 import type { RequestId } from '../../base/ids.js'
 import { invariant } from '../../base/invariant.js'
-import { DeficitRoundRobin, FifoQueue } from '../../base/scheduling/deficit-round-robin.js'
+import { DeficitRoundRobin } from '../../base/scheduling/deficit-round-robin.js'
+import { FifoQueue } from '../../base/scheduling/fifo-queue.js'
 import type { Proposal } from '../raft/pending-proposals.js'
 
 /** Maximum payload of a batch, which is one message to the leader, in quanta: 1 MiB by default. */

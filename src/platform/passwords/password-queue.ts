@@ -1,5 +1,6 @@
 import { isCallerGone } from '../../base/caller-gone.js'
-import { DeficitRoundRobin, FifoQueue } from '../../base/scheduling/deficit-round-robin.js'
+import { DeficitRoundRobin } from '../../base/scheduling/deficit-round-robin.js'
+import { FifoQueue } from '../../base/scheduling/fifo-queue.js'
 import type { MemoryBudget } from '../../base/scheduling/memory-budget.js'
 import type { PasswordCaller, PasswordFailure } from '../../ports/passwords.js'
 

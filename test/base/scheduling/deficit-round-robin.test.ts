@@ -1,7 +1,8 @@
 // Goal: flows get equal numbers of bytes, and the counters stay exact. Method: the order in which
 // items leave. The item 'a30' belongs to flow a and has 30 bytes.
 import { describe, expect, test } from 'vitest'
-import { DeficitRoundRobin, FifoQueue } from '../../../src/base/scheduling/deficit-round-robin.js'
+import { DeficitRoundRobin } from '../../../src/base/scheduling/deficit-round-robin.js'
+import { FifoQueue } from '../../../src/base/scheduling/fifo-queue.js'
 
 const bytesOf = (item: string) => Number(item.slice(1))
 const createFifo = () => new FifoQueue(bytesOf)

@@ -1,5 +1,5 @@
 import { type LeaseId, leaseId } from '../../../base/ids.js'
-import { FifoQueue } from '../../../base/scheduling/deficit-round-robin.js'
+import { FifoQueue } from '../../../base/scheduling/fifo-queue.js'
 import { outOfMemory } from '../../../net/grpc/call-failures.js'
 import { MemoryCall } from '../../../net/grpc/memory-call.js'
 import type { RequestListener, RpcFailure, StreamCall } from '../../../ports/rpc.js'
