@@ -11,11 +11,11 @@ import { feedBudgetMetrics } from '../../src/server/memory/budget-metrics.js'
 import { optionsWith } from '../member/options-with.js'
 
 async function findingsOf(...pressures: readonly boolean[]) {
-  const observations = pressures.map(async (isUnderPressure, at) => {
+  const observations = pressures.map(async (isShortOfMemory, at) => {
     const metrics = new Metrics()
     const budget = new MemoryBudget()
     feedBudgetMetrics(metrics, budget)
-    budget.setPressure(isUnderPressure)
+    budget.setShortOfMemory(isShortOfMemory)
     const page = diagnosticMetrics(await metrics.text(), false)
     return { name: `m${at + 1}`, metrics: new MemberMetrics(page) }
   })

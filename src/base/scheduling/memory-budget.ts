@@ -30,7 +30,7 @@ const PROPOSALS_SHARE_MIN = 1 / 256
 
 /** Uses that last as long as a client wants. They get less while the process is short of memory. */
 const LONG_LIVED: ReadonlySet<MemoryUse> = new Set(['connections', 'streams', 'watches', 'waiters'])
-const SHARE_UNDER_PRESSURE = 1 / 8
+const LONG_LIVED_SHARE_MAX = 1 / 8
 
 // Each thread has a row of counters: the bytes of each use, its rejections, and all bytes.
 const OUTPUT = MEMORY_USES.indexOf('output')
@@ -39,8 +39,8 @@ const READS = MEMORY_USES.indexOf('reads')
 const REJECTIONS = MEMORY_USES.length
 const TOTAL = 2 * MEMORY_USES.length
 /** Used in the first row only. */
-const PRESSURE = TOTAL + 1
-const ROW_LENGTH = PRESSURE + 1
+const SHORT_OF_MEMORY = TOTAL + 1
+const ROW_LENGTH = SHORT_OF_MEMORY + 1
 
 /** The uses of every request come first: comparing with a constant is faster than a lookup. */
 function columnOf(use: MemoryUse): number {
@@ -104,8 +104,8 @@ export class MemoryBudget {
     const usedBytes = this.bytesOf(use) + bytes
     if (use === 'proposals' && usedBytes <= this.bytesMax * PROPOSALS_SHARE_MIN) return true
     if (usedBytes > FREE_BYTES_MULTIPLE * (this.bytesMax - this.#sum(TOTAL) - bytes)) return false
-    if (!this.isUnderPressure || !LONG_LIVED.has(use)) return true
-    return usedBytes <= this.bytesMax * SHARE_UNDER_PRESSURE
+    if (!this.isShortOfMemory || !LONG_LIVED.has(use)) return true
+    return usedBytes <= this.bytesMax * LONG_LIVED_SHARE_MAX
   }
 
   /** Whether a use that is accounted with `reserve` holds more than its share and must shrink. */
@@ -146,13 +146,13 @@ export class MemoryBudget {
     this.onGarbage?.(bytes)
   }
 
-  /** Whether the process as a whole is near its memory limit. */
-  get isUnderPressure(): boolean {
-    return this.#counters[PRESSURE] !== 0
+  /** Whether the process as a whole is short of memory, and rejects writes that add data. */
+  get isShortOfMemory(): boolean {
+    return this.#counters[SHORT_OF_MEMORY] !== 0
   }
 
-  setPressure(isUnderPressure: boolean): void {
-    this.#counters[PRESSURE] = isUnderPressure ? 1 : 0
+  setShortOfMemory(isShortOfMemory: boolean): void {
+    this.#counters[SHORT_OF_MEMORY] = isShortOfMemory ? 1 : 0
   }
 
   /** Moves the counters to shared memory, for up to `count` further threads. Call it once. */

@@ -12,7 +12,7 @@ export interface MemoryUsage {
   /** The use as a fraction of the use at which writes are rejected. */
   readonly usedShare: number
   /** Whether writes are rejected. */
-  readonly isUnderPressure: boolean
+  readonly isShortOfMemory: boolean
   /** The size of the process. Called only while `usedShare` is high. */
   usedBytes(): number
 }
@@ -36,7 +36,7 @@ export class MemoryDemand {
 
   /** Records the present state, and returns whether it calls for a compaction. */
   check(memory: MemoryUsage, revisionCount: number, nowMs: number): boolean {
-    if (memory.isUnderPressure) return nowMs - this.#compactedMs >= SETTLE_MS
+    if (memory.isShortOfMemory) return nowMs - this.#compactedMs >= SETTLE_MS
     const hasGrown = revisionCount >= this.#revisionCountMax
     if (memory.usedShare > START_SHARE) return hasGrown || memory.usedShare >= this.#shrinkShare
     if (hasGrown) {

@@ -57,7 +57,7 @@ export class CatchUpBatch {
   /** Maximum memory of one revision's events; see `isOversized`. */
   revisionBytesMax: number
   /** Whether the events' objects count too, because they must fit into the headroom. */
-  isUnderPressure = false
+  isShortOfMemory = false
   hasLargeRevision = false
   #hasFullGroup = false
   #revisionBytes = 0
@@ -125,7 +125,7 @@ export class CatchUpBatch {
 
   /** What this many events count in addition to `memoryOf`. */
   objectBytesOf(eventCount: number): number {
-    return this.isUnderPressure ? eventCount * EVENT_OBJECT_BYTES : 0
+    return this.isShortOfMemory ? eventCount * EVENT_OBJECT_BYTES : 0
   }
 
   /** Estimates the memory that an event takes while it is sent. */

@@ -58,8 +58,8 @@ export const RESPONSE_BUDGET_SHARE = 1 / 16
 export const REVISION_BUDGET_SHARE = 4 / 3
 export const REVISION_BYTES_MIN = 16 * 1024 * 1024
 /** What remains of these shares while the process is short of memory, to fit into the headroom. */
-export const pressureFactor = (budget: Readonly<{ isUnderPressure: boolean }>): number =>
-  budget.isUnderPressure ? 1 / 4 : 1
+export const pressureFactor = (budget: Readonly<{ isShortOfMemory: boolean }>): number =>
+  budget.isShortOfMemory ? 1 / 4 : 1
 /** Default interval between a watcher's progress notifications, before up to 10% jitter. */
 export const PROGRESS_INTERVAL_MS = 600_000
 /** The shortest interval that can be configured. */

@@ -10,7 +10,7 @@ const CHECKS_BETWEEN_WARNINGS = 60
 /** Publishes memory pressure, the budget's size, and each use's reservations and rejections. */
 export function feedBudgetMetrics(metrics: Metrics, budget: MemoryBudget): void {
   metrics.onScrape(() => {
-    metrics.set('etcd_server_memory_pressure', budget.isUnderPressure ? 1 : 0)
+    metrics.set('etcd_server_memory_pressure', budget.isShortOfMemory ? 1 : 0)
     metrics.set('etcd_server_memory_budget_bytes', budget.bytesMax)
     for (const use of MEMORY_USES) {
       metrics.set('etcd_server_memory_reserved_bytes', budget.bytesOf(use), { use })

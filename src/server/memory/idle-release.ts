@@ -21,7 +21,7 @@ interface IdleReleaseOptions {
     readonly appliedIndex: number
     dropCaches(): void
   }
-  readonly memory: Pick<MemoryGuard, 'isNearLimit'> | undefined
+  readonly memory: Pick<MemoryGuard, 'isMemoryUseHigh'> | undefined
   readonly clock: Pick<Clock, 'monotonicMs'>
   readonly timers: Pick<ServerTimers, 'every'>
   /**
@@ -59,7 +59,7 @@ export function releaseMemoryWhenIdle({
     lastUsed = used
     const begun = detector.sample({ usedMs, entryCount, entryBytes, sinceMs })
     heapRoom?.setWorking(detector.isWorking)
-    if (memory?.isNearLimit !== true) return
+    if (memory?.isMemoryUseHigh !== true) return
     // V8 shrinks the young generation if little was allocated since the last collection.
     if (begun === 'pause') collectGarbage('minor')
     if (begun !== 'rest') return

@@ -53,7 +53,7 @@ const COLLECTED_HEAP_BYTES_MAX = 512 * MEBIBYTE
 /** Above this fraction of the limit, minor collections are forced. */
 const FORCED_GC_SHARE = 0.5
 /** From this share of `pressureBytes` on, releasing memory is worth a pause. */
-const NEAR_PRESSURE_SHARE = 0.8
+const HIGH_USE_SHARE = 0.8
 /** Memory is sampled immediately after traffic of this fraction of the limit. */
 const SAMPLE_TRAFFIC_SHARE = 1 / 128
 /**
@@ -146,7 +146,7 @@ export class MemoryGuard {
   #pressureBytes = Number.POSITIVE_INFINITY
   readonly #log: Log
   readonly #heapBytesMax = oldGenerationBytesMax()
-  #isShort = false
+  #isShortOfMemory = false
   #isHeapFull = false
   #trafficBytes = 0
   #anonymousV2Bytes = 0
@@ -179,8 +179,8 @@ export class MemoryGuard {
   }
 
   /** Whether writes are rejected, or soon may be. */
-  get isNearLimit(): boolean {
-    return this.#isShort || this.#lastBytes > this.#pressureBytes * NEAR_PRESSURE_SHARE
+  get isMemoryUseHigh(): boolean {
+    return this.#isShortOfMemory || this.#lastBytes > this.#pressureBytes * HIGH_USE_SHARE
   }
 
   /**
@@ -199,7 +199,7 @@ export class MemoryGuard {
   anonymousV2BytesMax(revisionCount: number): number {
     const limitBytes = Math.min(this.#limitBytes, this.#heapBytesMax)
     const sharedBytes = limitBytes * ANONYMOUS_V2_SHARE_MAX
-    if (!this.isNearLimit) return sharedBytes
+    if (!this.isMemoryUseHigh) return sharedBytes
     const guaranteedBytes = (sharedBytes - revisionCount * REVISION_BYTES) / V2_MEMORY_FACTOR
     // With a tiny limit or without forced collections, the garbage would block v3 writes.
     const usableBytes = isRuntimeTuningEnabled() && !this.isTiny ? guaranteedBytes : 0
@@ -210,13 +210,13 @@ export class MemoryGuard {
   recordAnonymousV2Write(bytes: number): void {
     this.#anonymousV2Bytes += bytes
     const isDue = this.#anonymousV2Bytes > this.#limitBytes * ANONYMOUS_V2_COLLECTED_SHARE
-    if (!isDue || !this.isNearLimit || !canCollectHeap()) return
+    if (!isDue || !this.isMemoryUseHigh || !canCollectHeap()) return
     this.#anonymousV2Bytes = 0
     collectAllGarbage()
   }
 
-  get isUnderPressure(): boolean {
-    return this.#isShort
+  get isShortOfMemory(): boolean {
+    return this.#isShortOfMemory
   }
 
   /**
@@ -231,7 +231,7 @@ export class MemoryGuard {
   shouldReject(bytes: number): boolean {
     this.recordTraffic(bytes)
     const neededBytes = this.#lastBytes + bytes * REQUEST_MEMORY_FACTOR
-    return this.#isShort || neededBytes > this.#pressureBytes
+    return this.#isShortOfMemory || neededBytes > this.#pressureBytes
   }
 
   /** Call this before a large allocation. Near the limit, it first collects all garbage. */
@@ -251,7 +251,7 @@ export class MemoryGuard {
   }
 
   /**
-   * Collects garbage before it takes the rest of the headroom. Call it often while `isNearLimit`:
+   * Collects garbage before it takes the rest of the headroom. Call it often while `isMemoryUseHigh`:
    * deletions and compactions create garbage without traffic, and faster than samples are taken.
    */
   protectHeadroom(): void {
@@ -279,17 +279,18 @@ export class MemoryGuard {
     this.#lastBytes = usedBytes
     this.#isHeapFull = this.#checkHeap()
     this.#lastHeapBytes = oldGenerationBytes()
-    const hysteresisBytes = this.#isShort && isLimited ? this.#limitBytes * HYSTERESIS_SHARE : 0
-    const isShort = usedBytes > this.#pressureBytes - hysteresisBytes || this.#isHeapFull
-    if (isShort === this.#isShort) return
-    this.#isShort = isShort
+    const hysteresisBytes =
+      this.#isShortOfMemory && isLimited ? this.#limitBytes * HYSTERESIS_SHARE : 0
+    const isShortOfMemory = usedBytes > this.#pressureBytes - hysteresisBytes || this.#isHeapFull
+    if (isShortOfMemory === this.#isShortOfMemory) return
+    this.#isShortOfMemory = isShortOfMemory
     const fields = {
       ...(isLimited && { 'used-bytes': usedBytes, 'limit-bytes': this.#limitBytes }),
       'heap-bytes': this.#lastHeapBytes,
       'heap-limit-bytes': this.#heapBytesMax,
       ...(this.#isHeapFull && { hint: HEAP_HINT }),
     }
-    if (isShort)
+    if (isShortOfMemory)
       this.#log.warn('memory use is near the limit; rejecting writes that add data', fields)
     else this.#log.info('memory use has dropped; accepting all requests again', fields)
   }

@@ -61,8 +61,8 @@ function compactUnderPressure(server: ServerParts, member: Member): void {
       get usedShare() {
         return guard.usedShare
       },
-      get isUnderPressure() {
-        return guard.isUnderPressure
+      get isShortOfMemory() {
+        return guard.isShortOfMemory
       },
       usedBytes: anonymousBytes,
     },

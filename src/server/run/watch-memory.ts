@@ -30,7 +30,7 @@ export function watchMemory(
   server.memory = guard
   budget.onGarbage = (bytes) => {
     guard.recordTraffic(bytes)
-    budget.setPressure(guard.isUnderPressure)
+    budget.setShortOfMemory(guard.isShortOfMemory)
   }
   server.timers.every(LIMIT_CHECK_MS, () => {
     const previousBytes = limitBytes
@@ -46,14 +46,14 @@ export function watchMemory(
   if (server.isAlone) budget.beforeParsing = (bytes) => guard.collectBeforeParsing(bytes)
   let isChecking = false
   const checkHeadroom = (): void => {
-    isChecking = limitBytes !== undefined && guard.isNearLimit
+    isChecking = limitBytes !== undefined && guard.isMemoryUseHigh
     if (!isChecking) return
     guard.protectHeadroom()
     server.timers.later(HEADROOM_CHECK_MS, checkHeadroom)
   }
   server.timers.every(MEMORY_SAMPLE_MS, () => {
     guard.sample()
-    budget.setPressure(guard.isUnderPressure)
+    budget.setShortOfMemory(guard.isShortOfMemory)
     // An embedded member would pause its host for each of the host's own allocations.
     if (server.isAlone && !isChecking) checkHeadroom()
   })

@@ -48,7 +48,7 @@ test('threads share the budget, and the reservations of a thread end with it', (
 
 test('under memory pressure, long-lived uses get an eighth', () => {
   const budget = new MemoryBudget(800)
-  budget.setPressure(true)
+  budget.setShortOfMemory(true)
   expect([exhaust(budget, 'watches'), exhaust(budget, 'requests')]).toEqual([100, 466])
 })
 

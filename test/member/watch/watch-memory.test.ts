@@ -64,9 +64,9 @@ test.each([
 })
 
 test('near the memory limit, reads, responses and live revisions have fewer events', () => {
-  const sizes = [false, true].map((isUnderPressure) => {
+  const sizes = [false, true].map((isShortOfMemory) => {
     const budget = new MemoryBudget(20 * 2 ** 20)
-    budget.setPressure(isUnderPressure)
+    budget.setShortOfMemory(isShortOfMemory)
     const { hub, commit, settle, store } = setUp({ budget })
     const reads = vi.spyOn(store, 'eventsSince')
     const client = new TestClient(hub)
@@ -125,12 +125,12 @@ test.each([
 ])('near the memory limit, a revision of %s cancels its watcher', (_what, count, valueBytes) => {
   const budget = new MemoryBudget(1e6)
   const { hub, commit, settle } = setUp({ budget })
-  const counts = [true, false].map((isUnderPressure) => {
+  const counts = [true, false].map((isShortOfMemory) => {
     commit(...changes(count, 'v'.repeat(valueBytes)))
     const client = new TestClient(hub)
     client.create({ key: 'k', end: 'l', prevKv: true })
     client.take()
-    budget.setPressure(isUnderPressure)
+    budget.setShortOfMemory(isShortOfMemory)
     commit(...changes(count, undefined))
     settle()
     return client.take().map(({ events }) => events.length)

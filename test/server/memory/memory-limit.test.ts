@@ -55,10 +55,10 @@ test('the guard logs memory pressure once', () => {
   const short = new MemoryGuard(MIB, log)
   short.sample()
   short.sample()
-  expect([short.isUnderPressure, lines.length]).toEqual([true, 1])
+  expect([short.isShortOfMemory, lines.length]).toEqual([true, 1])
   const ample = new MemoryGuard(1024 ** 5, log)
   ample.sample()
-  expect([ample.isUnderPressure, lines.length]).toEqual([false, 1])
+  expect([ample.isShortOfMemory, lines.length]).toEqual([false, 1])
 })
 
 test('a lowered limit starts the rejections, and a raised or removed one ends them', () => {
@@ -87,7 +87,7 @@ test('near the limit, the anonymous v2 quota is what the v3 revisions leave', ()
   const ballast = Buffer.alloc(180 * MIB, 1)
   const guard = new MemoryGuard(limitBytes, new MemoryLog())
   guard.sample()
-  expect([guard.isNearLimit, ballast.at(-1)]).toEqual([true, 1])
+  expect([guard.isMemoryUseHigh, ballast.at(-1)]).toEqual([true, 1])
   const shareWith = (revisionCount: number) => guard.anonymousV2BytesMax(revisionCount) / limitBytes
   // A history of 10 kB values is 1/27 of 256 MiB.
   expect(shareWith(0)).toBeCloseTo(1 / 12, 5)

@@ -38,7 +38,7 @@ export class SimulatedMemoryUsage implements MemoryUsage {
     return this.#peakRevisionCount / this.#revisionsMax + this.otherShare
   }
 
-  get isUnderPressure(): boolean {
+  get isShortOfMemory(): boolean {
     return this.usedShare > 1
   }
 
