@@ -36,7 +36,9 @@ import type { ConnectionLimits } from '../listeners/descriptor-budget.js'
 import { warnOfLimits } from '../listeners/limit-warning.js'
 import type { Services } from '../listeners/listener.js'
 import { UrlListeners } from '../listeners/url-listeners.js'
-import { cacheSizes, type MemoryGuard, memoryLimit } from '../memory/memory-limit.js'
+import { AnonymousV2Quota } from '../memory/anonymous-v2-quota.js'
+import type { MemoryGuard } from '../memory/memory-guard.js'
+import { cacheSizes, memoryLimit } from '../memory/memory-limit.js'
 import type { AppendTraffic } from '../metrics/append-traffic.js'
 import { createOpsSource } from '../metrics/ops-source.js'
 import { feedMetrics, RpcCounts } from '../metrics/server-metrics.js'
@@ -383,6 +385,7 @@ export class ClientPort {
       startedMs: this.#startedMs,
       leaderSinceMs: () => clock.wallMs() - (clock.monotonicMs() - member.leaderElectedMs),
     })
+    const quota = memory && new AnonymousV2Quota(memory)
     return new V2Handler({
       source,
       passwords: this.#passwords.withCost(V2_PASSWORD_COST),
@@ -391,8 +394,8 @@ export class ClientPort {
       metrics: v2RequestMetrics(metrics),
       memoryBudget: this.#options.memoryBudget,
       anonymousBytesMax: () =>
-        memory?.anonymousV2BytesMax(member.state.store.revisionCount) ?? Number.POSITIVE_INFINITY,
-      onAnonymousWrite: (bytes) => memory?.recordAnonymousV2Write(bytes),
+        quota?.bytesMax(member.state.store.revisionCount) ?? Number.POSITIVE_INFINITY,
+      onAnonymousWrite: (bytes) => quota?.recordWrite(bytes),
       audit: audit && {
         level: config.audit.level,
         certificateNames: verifiedNames,

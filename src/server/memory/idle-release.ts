@@ -6,7 +6,7 @@ import { collectGarbage } from '../../runtime/garbage-collection.js'
 import type { HeapGrowthTuner } from '../../runtime/heap-growth.js'
 import type { ServerTimers } from '../lifecycle/server-timers.js'
 import { IdleDetector } from './idle-detector.js'
-import type { MemoryGuard } from './memory-limit.js'
+import type { MemoryGuard } from './memory-guard.js'
 
 const SAMPLE_INTERVAL_MS = 1000
 /**

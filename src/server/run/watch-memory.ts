@@ -1,5 +1,7 @@
 import { warnOfRejections } from '../memory/budget-metrics.js'
-import { cacheSizes, IDLE_PROCESS_BYTES, MemoryGuard, memoryLimit } from '../memory/memory-limit.js'
+import { HeadroomCollector } from '../memory/headroom-collector.js'
+import { MemoryGuard } from '../memory/memory-guard.js'
+import { cacheSizes, IDLE_PROCESS_BYTES, memoryLimit } from '../memory/memory-limit.js'
 import type { StartupContext } from '../startup/phases.js'
 import type { ServerParts } from './server-parts.js'
 
@@ -27,6 +29,7 @@ export function watchMemory(
   }
   let limitBytes = memoryLimit(memoryLimitBytes)
   const guard = new MemoryGuard(limitBytes, server.log)
+  const collector = new HeadroomCollector(guard)
   server.memory = guard
   budget.onGarbage = (bytes) => {
     guard.recordTraffic(bytes)
@@ -43,12 +46,12 @@ export function watchMemory(
     })
   })
   // A host's heap can take too long to collect.
-  if (server.isAlone) budget.beforeParsing = (bytes) => guard.collectBeforeParsing(bytes)
+  if (server.isAlone) budget.beforeParsing = (bytes) => collector.collectBeforeParsing(bytes)
   let isChecking = false
   const checkHeadroom = (): void => {
     isChecking = limitBytes !== undefined && guard.isMemoryUseHigh
     if (!isChecking) return
-    guard.protectHeadroom()
+    collector.protectHeadroom()
     server.timers.later(HEADROOM_CHECK_MS, checkHeadroom)
   }
   server.timers.every(MEMORY_SAMPLE_MS, () => {
@@ -61,7 +64,7 @@ export function watchMemory(
     memory: cacheSizes(limitBytes),
     isShortOfMemory: (bytes) => guard.shouldReject(bytes),
     ...(limitBytes !== undefined && {
-      collectBeforeAllocating: (bytes) => guard.collectBeforeAllocating(bytes),
+      collectBeforeAllocating: (bytes) => collector.collectBeforeAllocating(bytes),
     }),
   }
 }

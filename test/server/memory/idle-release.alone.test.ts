@@ -3,7 +3,7 @@
 import { expect, test, vi } from 'vitest'
 import { collectGarbage } from '../../../src/runtime/garbage-collection.js'
 import { releaseMemoryWhenIdle } from '../../../src/server/memory/idle-release.js'
-import { MemoryGuard } from '../../../src/server/memory/memory-limit.js'
+import { MemoryGuard } from '../../../src/server/memory/memory-guard.js'
 import { MemoryLog } from '../../api/v2/memory-log.js'
 
 vi.mock('../../../src/runtime/garbage-collection.js')
