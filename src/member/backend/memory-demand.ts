@@ -1,32 +1,36 @@
 /** History is compacted above this fraction of the memory use at which writes are rejected. */
 const START_SHARE = 0.85
-/** Garbage alone takes the use this far above that, so only a higher use shrinks the history. */
+/**
+ * Garbage alone raises the memory use from `START_SHARE` to this fraction. Only a higher memory use
+ * calls for a history that is smaller than before.
+ */
 const SHRINK_SHARE = 0.95
-/** Each further rise by this fraction shrinks it again. */
+/** Each further rise of the memory use by this fraction shrinks the history again. */
 const RISE_SHARE = 0.03
 /** While writes are rejected, a compaction gets this long to lower the memory use, ms. */
 const SETTLE_MS = 2000
 
 /** The memory use of the whole process, including garbage, clients and an embedding host. */
 export interface MemoryUsage {
-  /** The use as a fraction of the use at which writes are rejected. */
+  /** The memory use as a fraction of the memory use at which writes are rejected. */
   readonly usedShare: number
-  /** Whether writes are rejected. */
+  /** Whether the member rejects writes that add data. */
   readonly isShortOfMemory: boolean
   /** The size of the process. Called only while `usedShare` is high. */
   usedBytes(): number
 }
 
 /**
- * Decides when the memory use calls for a compaction. A high use alone does not: the key index
- * reuses what a compaction frees, so the process hardly shrinks, and the member would go on to
- * discard all history. Instead, the index is held at the size that it had when memory became short,
- * and below that only if the use comes close to the rejection of writes.
+ * Decides when the memory use calls for a compaction. A high memory use alone does not: the key
+ * index reuses the memory that a compaction frees, so the process hardly shrinks, and the member
+ * would continue until it had discarded all history. Instead, the key index is held at the size
+ * that it had when the memory use passed `START_SHARE`. The key index must become smaller than that
+ * size only if the memory use passes `SHRINK_SHARE`.
  */
 export class MemoryDemand {
-  /** The number of revisions for which the index is known to have memory. */
+  /** The number of revisions for which the key index is known to have enough memory. */
   #revisionCountMax: number
-  /** The use from which the index must become smaller than that. */
+  /** The `usedShare` from which the key index must shrink below `#revisionCountMax` revisions. */
   #shrinkShare = SHRINK_SHARE
   #compactedMs = Number.NEGATIVE_INFINITY
 
@@ -34,7 +38,7 @@ export class MemoryDemand {
     this.#revisionCountMax = revisionCount
   }
 
-  /** Records the present state, and returns whether it calls for a compaction. */
+  /** Records the present memory use and index size, and returns whether to compact. */
   check(memory: MemoryUsage, revisionCount: number, nowMs: number): boolean {
     if (memory.isShortOfMemory) return nowMs - this.#compactedMs >= SETTLE_MS
     const hasGrown = revisionCount >= this.#revisionCountMax
@@ -46,7 +50,7 @@ export class MemoryDemand {
     return false
   }
 
-  /** A compaction for lack of memory was proposed in this state. */
+  /** Records the memory use and index size at which a compaction was proposed to free memory. */
   onCompaction(memory: MemoryUsage, revisionCount: number, nowMs: number): void {
     this.#revisionCountMax = Math.min(this.#revisionCountMax, revisionCount)
     this.#shrinkShare = Math.max(this.#shrinkShare, memory.usedShare + RISE_SHARE)

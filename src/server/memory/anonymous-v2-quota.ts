@@ -3,12 +3,18 @@ import { isRuntimeTuningEnabled } from '../../runtime/tuning.js'
 import { canCollectHeap, collectAllGarbage } from './headroom-collector.js'
 import type { MemoryGuard } from './memory-guard.js'
 
-/** Large, because programs may rely on the open v2 API. It applies while memory is ample. */
+/**
+ * The quota as a fraction of the memory limit, unless memory use is high. The fraction is large,
+ * because programs may rely on the open v2 API.
+ */
 const QUOTA_SHARE_MAX = 1 / 3
 const QUOTA_SHARE_MIN = 1 / 64
 /** With its garbage and snapshots, v2 data that is rewritten takes this multiple of its size. */
 const V2_MEMORY_FACTOR = 4
-/** Near the limit, garbage is collected after anonymous v2 writes of this fraction of the limit. */
+/**
+ * While memory use is high, garbage is collected each time anonymous v2 writes add up to this
+ * fraction of the limit.
+ */
 const COLLECTED_SHARE = 1 / 8
 /** The memory of one v3 revision under load: its part of the key index, caches and garbage. */
 const REVISION_BYTES = 1000
@@ -24,8 +30,9 @@ export class AnonymousV2Quota {
   }
 
   /**
-   * The quota of anonymous v2 writes while v3 authentication is enabled. Memory use includes
-   * garbage, so it only decides about a surplus: the guaranteed quota depends on live data alone.
+   * The quota, bytes, for an MVCC store with `revisionCount` revisions. The memory use includes
+   * garbage, so it only decides whether the quota is larger than the guaranteed quota, which
+   * depends on live data alone.
    */
   bytesMax(revisionCount: number): number {
     const limitBytes = Math.min(this.#guard.limitBytes, this.#heapBytesMax)
@@ -37,7 +44,10 @@ export class AnonymousV2Quota {
     return Math.max(usableBytes, limitBytes * QUOTA_SHARE_MIN)
   }
 
-  /** Records a write within that quota. Near the limit, collects the garbage of such writes. */
+  /**
+   * Records a write within the quota. While memory use is high, collects the garbage of such
+   * writes.
+   */
   recordWrite(bytes: number): void {
     this.#writtenBytes += bytes
     const isDue = this.#writtenBytes > this.#guard.limitBytes * COLLECTED_SHARE

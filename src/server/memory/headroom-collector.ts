@@ -5,7 +5,10 @@ import { isRuntimeTuningEnabled } from '../../runtime/tuning.js'
 
 /** A forced major collection of a larger heap could pause the member for an election timeout. */
 const COLLECTED_HEAP_BYTES_MAX = 512 * 1024 ** 2
-/** In the headroom, garbage may take this fraction of what the last collection left free. */
+/**
+ * Within the headroom, garbage may take this fraction of the memory that the last collection left
+ * free.
+ */
 const COLLECTED_GROWTH_SHARE = 1 / 4
 /** A request body above this fraction of the limit may not fit into the headroom once parsed. */
 const LARGE_BODY_SHARE = 1 / 64
@@ -41,7 +44,7 @@ export class HeadroomCollector {
     this.#guard = guard
   }
 
-  /** Call this before a large allocation. Near the limit, it first collects all garbage. */
+  /** Collects all garbage if an allocation of `bytes` could otherwise reach the headroom. */
   collectBeforeAllocating(bytes: number): void {
     // The allocation soon becomes garbage that only a major collection frees.
     this.#guard.allowMajorCollection()
@@ -50,7 +53,7 @@ export class HeadroomCollector {
     collectAllGarbage()
   }
 
-  /** Call this before parsing a request body, because no sample can interrupt the parser. */
+  /** Collects garbage before a large request body is parsed: no sample can interrupt the parser. */
   collectBeforeParsing(bytes: number): void {
     // Larger limits have enough headroom.
     if (this.#guard.isTiny && bytes > this.#guard.limitBytes * LARGE_BODY_SHARE)
@@ -58,8 +61,9 @@ export class HeadroomCollector {
   }
 
   /**
-   * Collects garbage before it takes the rest of the headroom. Call it often while `isMemoryUseHigh`:
-   * deletions and compactions create garbage without traffic, and faster than samples are taken.
+   * Collects garbage before the garbage fills the headroom. Call this method often while memory use
+   * is high: deletions and compactions create garbage without traffic, and faster than the guard
+   * takes samples.
    */
   protectHeadroom(): void {
     if (!this.#isHeadroomShrinking()) return
@@ -72,7 +76,7 @@ export class HeadroomCollector {
   #isHeadroomShrinking(): boolean {
     const bytes = anonymousBytes()
     this.#lowestBytes = Math.min(this.#lowestBytes, bytes)
-    // A process that is above its limit is evidently not killed for that.
+    // If the process is above its limit and still runs, nothing enforces the limit.
     if (bytes <= this.#guard.pressureBytes || bytes > this.#guard.limitBytes) return false
     const freeBytes = this.#guard.limitBytes - this.#lowestBytes
     return bytes > this.#lowestBytes + freeBytes * COLLECTED_GROWTH_SHARE

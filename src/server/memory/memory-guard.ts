@@ -5,20 +5,28 @@ import { oldGenerationBytes, oldGenerationBytesMax } from '../../runtime/old-gen
 import { canCollectHeap } from './headroom-collector.js'
 import { ENOUGH_BYTES, pressureBytes, TINY_BYTES } from './memory-limit.js'
 
-/** Writes are accepted again when use is this fraction of the limit below the threshold. */
+/**
+ * Writes are accepted again when the memory use is this fraction of the limit below
+ * `pressureBytes`.
+ */
 const HYSTERESIS_SHARE = 0.05
 /**
- * Fractions of V8's old generation: writes that add data are rejected above the first, until use
- * falls below the second. Above 80%, V8 aborts if collections take most of the time, and deleting
- * keys needs memory too.
+ * Fractions of V8's old generation. Writes that add data are rejected above the first fraction,
+ * until the heap use falls below the second fraction. Above 80%, V8 aborts if collections take most
+ * of the time, and deleting keys needs memory too.
  */
 const HEAP_PRESSURE_SHARE = 0.75
 const HEAP_RELIEVED_SHARE = 0.7
-/** Replaces both if no collection can be forced: V8 lets garbage fill half of the free space. */
+/**
+ * Replaces both fractions if no collection can be forced, because V8 lets garbage fill half of the
+ * free space.
+ */
 const UNCOLLECTED_HEAP_SHARE = 0.9
 /** Above this fraction of the limit, minor collections are forced. */
 const FORCED_GC_SHARE = 0.5
-/** From this share of `pressureBytes` on, releasing memory is worth a pause. */
+/**
+ * Above this fraction of `pressureBytes`, memory use is high: releasing memory is worth a pause.
+ */
 const HIGH_USE_SHARE = 0.8
 /** Memory is sampled immediately after traffic of this fraction of the limit. */
 const SAMPLE_TRAFFIC_SHARE = 1 / 128
@@ -33,8 +41,9 @@ const SAMPLES_BETWEEN_MAJOR = 40
 const HEAP_HINT = 'delete and compact keys, or raise --max-old-space-size in NODE_OPTIONS'
 
 /**
- * Samples memory use. Near the memory limit or V8's heap limit, the member rejects writes that add
- * data and keeps running.
+ * Samples memory use, and distinguishes two states. Memory use is *high* when releasing memory is
+ * worth a pause. Closer to the memory limit or to V8's heap limit, the member is *short of memory*:
+ * it rejects writes that add data, and keeps running.
  */
 export class MemoryGuard {
   #limitBytes = Number.POSITIVE_INFINITY
@@ -54,7 +63,7 @@ export class MemoryGuard {
     this.setLimit(limitBytes)
   }
 
-  /** Takes effect at the next sample. Undefined means that only the heap is limited. */
+  /** Sets the memory limit for the next sample. Undefined means that only the heap is limited. */
   setLimit(limitBytes: number | undefined): void {
     this.#limitBytes = limitBytes ?? Number.POSITIVE_INFINITY
     this.#sampleTrafficBytes = (limitBytes ?? this.#heapBytesMax) * SAMPLE_TRAFFIC_SHARE
@@ -81,20 +90,21 @@ export class MemoryGuard {
     return this.#limitBytes < TINY_BYTES
   }
 
-  /** Whether writes are rejected, or soon may be. */
+  /** Whether the member is short of memory, or soon may be. */
   get isMemoryUseHigh(): boolean {
     return this.#isShortOfMemory || this.#lastBytes > this.#pressureBytes * HIGH_USE_SHARE
   }
 
   /**
    * The memory use at the last sample, as a fraction of the use at which writes are rejected. It is
-   * the higher of the process's and the old generation's, and includes garbage.
+   * the higher of two fractions, for the process and for V8's old generation, and includes garbage.
    */
   get usedShare(): number {
     const heapShare = this.#lastHeapBytes / (this.#heapBytesMax * HEAP_PRESSURE_SHARE)
     return Math.max(this.#lastBytes / this.#pressureBytes, heapShare)
   }
 
+  /** Whether the member rejects all writes that add data. */
   get isShortOfMemory(): boolean {
     return this.#isShortOfMemory
   }
@@ -119,6 +129,7 @@ export class MemoryGuard {
     this.#samplesSinceMajor = SAMPLES_BETWEEN_MAJOR
   }
 
+  /** Measures the memory use, and logs when a shortage of memory begins or ends. */
   sample(): void {
     this.#trafficBytes = 0
     this.#samplesSinceMajor++
@@ -154,7 +165,7 @@ export class MemoryGuard {
     return exceeds(HEAP_RELIEVED_SHARE)
   }
 
-  /** Memory in use, bytes. Near the limit, garbage is collected before measuring. */
+  /** The memory in use, bytes. Above `FORCED_GC_SHARE`, garbage is collected before measuring. */
   #usedBytes(): number {
     const bytes = anonymousBytes()
     if (bytes < this.#limitBytes * FORCED_GC_SHARE) return bytes

@@ -3,26 +3,35 @@ import { containerLimitBytes } from '../../platform/process/cgroup-limit.js'
 import { oldGenerationBytesMax } from '../../runtime/old-generation.js'
 
 const MEBIBYTE = 1024 ** 2
-/** From this limit upward, the default cache sizes apply. */
+/** From this memory limit upward, the default cache sizes apply. */
 export const ENOUGH_BYTES = 1024 * MEBIBYTE
-/** Below this limit, the budget and what V8 retains by default do not both fit. */
+/**
+ * Below this memory limit, the memory budget and the memory that V8 retains by default do not both
+ * fit.
+ */
 export const TINY_BYTES = 256 * MEBIBYTE
 /** The anonymous memory of a member without data or clients. */
 export const IDLE_PROCESS_BYTES = 48 * MEBIBYTE
-/** The fraction of the remaining memory that the member may hold on behalf of its clients. */
+/**
+ * The fraction of the memory beyond `IDLE_PROCESS_BYTES` that the member may hold on behalf of its
+ * clients.
+ */
 const BUDGET_SHARE = 1 / 3
-/** Watches and streams live on V8's heap, whose limit can be far below the machine's memory. */
+/**
+ * The largest memory budget as a fraction of V8's heap limit. Watches and streams live on the heap,
+ * whose limit can be far below the machine's memory.
+ */
 const BUDGET_HEAP_SHARE = 3 / 4
 const BUDGET_BYTES_MIN = 16 * MEBIBYTE
 const RAFT_LOG_SHARE = 1 / 16
-/** The fraction of the limit that stays free of data. */
+/** The headroom: the fraction of the memory limit that stays free of data. */
 const HEADROOM_SHARE = 0.15
 /**
- * A member that rejects writes still needs memory for reads, deletes, garbage and the kernel. Under
- * load that takes up to 20 MiB, even with a small limit.
+ * The smallest headroom. A member that rejects writes still needs memory for reads, deletes,
+ * garbage and the kernel. Under load these take up to 20 MiB, even with a small limit.
  */
 const HEADROOM_BYTES_MIN = 24 * MEBIBYTE
-/** Caps that minimum, so that the smallest limits still leave memory for data. */
+/** Caps `HEADROOM_BYTES_MIN`, so that the smallest limits still leave memory for data. */
 const HEADROOM_SHARE_MAX = 0.2
 
 /** The sizes of caches and buffers, bytes. */
@@ -39,7 +48,10 @@ export interface CacheSizes {
   readonly segmentBytes: number
 }
 
-/** The configured limit, or else the container's. Undefined if only physical memory limits it. */
+/**
+ * The configured memory limit, or else the container's limit. Undefined if only physical memory
+ * limits the process.
+ */
 export function memoryLimit(configuredBytes: number): number | undefined {
   if (configuredBytes > 0) return configuredBytes
   const bytes = containerLimitBytes()
