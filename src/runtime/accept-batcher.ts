@@ -19,7 +19,8 @@ export class AcceptBatcher {
   readonly #isAllowed: () => boolean
   /** Replaced when they are closed, which disowns a duplicate that is still in flight. */
   #duplicates: Handle[] = []
-  #isDuplicating = false
+  /** Resolves when the duplicate that is in flight has arrived. */
+  #inFlight: Promise<void> | undefined
   /** Connections of this iteration. */
   #acceptedCount = 0
   /** Consecutive earlier iterations that had a connection. */
@@ -35,10 +36,14 @@ export class AcceptBatcher {
     })
   }
 
-  /** Call this when the server closes: any duplicate keeps the port open. */
-  closeDuplicates(): void {
+  /**
+   * Call this when the server closes: any duplicate keeps the port bound. If one is in flight,
+   * returns a promise that resolves when it is closed too.
+   */
+  closeDuplicates(): Promise<void> | undefined {
     for (const duplicate of this.#duplicates) duplicate.close()
     this.#duplicates = []
+    return this.#inFlight
   }
 
   readonly #review = (): void => {
@@ -59,17 +64,23 @@ export class AcceptBatcher {
   #addDuplicate(): void {
     const original = handleOf(this.#server)
     const duplicates = this.#duplicates
-    if (this.#isDuplicating || duplicates.length >= DUPLICATES_MAX || !this.#isAllowed()) return
+    if (this.#inFlight || duplicates.length >= DUPLICATES_MAX || !this.#isAllowed()) return
     // A closed server has no handle. In a worker of `node:cluster`, the handle has no descriptor.
     if (original?.fd === undefined) return
-    this.#isDuplicating = duplicateHandle(original, (duplicate) => {
-      this.#isDuplicating = false
+    let onArrival: () => void
+    const isSent = duplicateHandle(original, (duplicate) => {
+      this.#inFlight = undefined
+      onArrival()
       if (duplicate === undefined) return
       // The server treats these connections as its own, with its options and `maxConnections`.
       duplicate.onconnection = (status, accepted) => original.onconnection(status, accepted)
       const isWanted = duplicates === this.#duplicates
       if (isWanted && duplicate.listen(BACKLOG) === 0) duplicates.push(duplicate)
       else duplicate.close()
+    })
+    if (!isSent) return
+    this.#inFlight = new Promise((resolve) => {
+      onArrival = resolve
     })
   }
 }

@@ -29,10 +29,13 @@ function descriptorOf(server: Server): number | undefined {
 export class BacklogKeeper {
   readonly #server: Server
   readonly #child: ChildProcess
+  /** Resolves when the child has exited, and a socket that it returned has arrived. */
+  readonly #closed: Promise<void>
 
   private constructor(server: Server, child: ChildProcess) {
     this.#server = server
     this.#child = child
+    this.#closed = new Promise((resolve) => child.once('close', () => resolve()))
   }
 
   /** Stops accepting. Returns undefined, and changes nothing, if that is not possible. */
@@ -63,14 +66,15 @@ export class BacklogKeeper {
         else this.#server.listen({ _handle: handle }, BACKLOG, () => resolve(true))
       })
       // Has no effect once the promise is resolved.
-      child.once('exit', () => setImmediate(resolve, false))
+      this.#closed.then(() => setImmediate(resolve, false))
       if (child.exitCode !== null || child.signalCode !== null || !child.connected) resolve(false)
       else child.send('release', (error) => error !== null && resolve(false))
     })
   }
 
-  /** Closes the socket, which drops the waiting clients. */
-  drop(): void {
+  /** Closes the child's socket, which drops the waiting clients. */
+  drop(): Promise<void> {
     this.#child.kill('SIGKILL')
+    return this.#closed
   }
 }

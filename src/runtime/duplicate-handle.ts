@@ -1,4 +1,5 @@
 /** `dup(2)`, which Node.js lacks: the thread sends a descriptor to itself. */
+import type { Socket } from 'node:net'
 import { isMainThread } from 'node:worker_threads'
 import { type Handle, receiveHandles, SocketChannel } from './socket-transfer.js'
 import { isRuntimeTuningEnabled } from './tuning.js'
@@ -8,6 +9,8 @@ type Done = (duplicate: Handle | undefined) => void
 /** A channel whose two ends are in this thread. States: opening → open → failed. */
 class Loopback {
   readonly #channel: SocketChannel
+  /** Keeps the process alive only while a request is pending. */
+  readonly #receiver: Socket
   /** At most one request per listener, by id. */
   readonly #pending = new Map<number, Done>()
   #lastId = 0
@@ -18,7 +21,7 @@ class Loopback {
       this.#isOpen = true
     }
     this.#channel = new SocketChannel(onOpen, () => this.#fail())
-    receiveHandles(this.#channel.address, (id, duplicate) => this.#settle(id, duplicate))
+    this.#receiver = receiveHandles(this.#channel.address, (id, handle) => this.#settle(id, handle))
       .on('error', () => undefined)
       .once('close', () => this.#fail())
       .unref()
@@ -29,6 +32,7 @@ class Loopback {
     const id = (this.#lastId + 1) >>> 0
     this.#lastId = id
     this.#pending.set(id, done)
+    this.#receiver.ref()
     this.#channel.sendDuplicate(handle, id, (error) => error && this.#settle(id, undefined))
     return true
   }
@@ -36,6 +40,7 @@ class Loopback {
   #settle(id: number, duplicate: Handle | undefined): void {
     const done = this.#pending.get(id)
     this.#pending.delete(id)
+    if (this.#pending.size === 0) this.#receiver.unref()
     done?.(duplicate)
   }
 

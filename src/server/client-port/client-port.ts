@@ -444,7 +444,7 @@ export class ClientPort {
   }
 
   async close(): Promise<void> {
-    for (const listeners of this.#all) listeners.stopAccepting()
+    await Promise.all(this.#all.map((listeners) => listeners.stopAccepting()))
     await Promise.all(this.#apps.map((app) => app.close()))
     for (const listeners of this.#all) listeners.destroyConnections()
     await this.#threads?.close()

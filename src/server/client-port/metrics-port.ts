@@ -58,7 +58,7 @@ export class MetricsPort {
   }
 
   async close(): Promise<void> {
-    this.#listeners.stopAccepting()
+    await this.#listeners.stopAccepting()
     await this.#openAnswers.drain(DELIVERY_GRACE_MS)
     await this.#app?.close()
     this.#listeners.destroyConnections()

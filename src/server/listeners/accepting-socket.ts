@@ -91,11 +91,11 @@ export class AcceptingSocket implements Gate {
       })
   }
 
-  close(): void {
+  /** Stops accepting at once, and resolves when the port is free. May be called again. */
+  async close(): Promise<void> {
     this.#isClosed = true
-    this.#keeper?.drop()
-    this.#batcher.closeDuplicates()
     this.#server.close()
+    await Promise.all([this.#keeper?.drop(), this.#batcher.closeDuplicates()])
   }
 
   async #takeBack(keeper: BacklogKeeper): Promise<void> {

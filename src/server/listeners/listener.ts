@@ -156,9 +156,9 @@ export class Listener {
     return this.#socket.boundAddress
   }
 
-  /** Stops accepting connections. Open connections stay open. */
-  stopAccepting(): void {
-    this.#socket.close()
+  /** Stops accepting at once, and resolves when the port is free. Open connections stay open. */
+  stopAccepting(): Promise<void> {
+    return this.#socket.close()
   }
 
   /** See `AcceptedSockets.finishWriting`. */

@@ -69,8 +69,9 @@ export class UrlListeners {
     }
   }
 
-  stopAccepting(): void {
-    for (const { listener } of this.#bindings.values()) listener.stopAccepting()
+  /** Stops accepting at once, and resolves when the ports are free. May be called again. */
+  async stopAccepting(): Promise<void> {
+    await Promise.all([...this.#bindings.values()].map(({ listener }) => listener.stopAccepting()))
   }
 
   /** Resolves when all written data has been sent, or after `graceMs`. */

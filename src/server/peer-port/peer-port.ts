@@ -145,8 +145,9 @@ export class PeerPort {
     }
   }
 
-  close(): void {
-    this.#listeners.stopAccepting()
+  /** Resolves when the ports are free. */
+  close(): Promise<void> {
     this.#listeners.destroyConnections()
+    return this.#listeners.stopAccepting()
   }
 }

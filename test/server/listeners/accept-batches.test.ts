@@ -95,14 +95,26 @@ linuxTest('a port is exclusive during a storm, and free after a close in its mid
   onTestFinished(() => other.close())
   await expect(other.listen()).rejects.toThrow('address already in use')
   expect(duplicateCount()).toBeGreaterThan(4)
-  listening.close()
   const { total } = counter
-  // One descriptor may be in flight.
-  await nextIteration()
-  await nextIteration()
+  await listening.close()
   await expect(once(connect(tcp), 'connect')).rejects.toThrow('ECONNREFUSED')
   expect(counter.total).toBe(total)
   await other.listen()
+})
+
+// Each iteration of a storm sends a duplicate of the descriptor, which arrives in the next one.
+linuxTest('a port can be bound again as soon as a close in a storm has resolved', async () => {
+  const { counter, listening, tcp, log } = await storm(200)
+  await counter.reach(40)
+  // An immediate that is set while connections are accepted runs after the batcher's.
+  await new Promise((resolve) => {
+    counter.add = () => void setImmediate(resolve)
+  })
+  await listening.close()
+  const address = { ...ANY, ...tcp }
+  const next = new AcceptingSocket({ address, log, onConnection: () => undefined })
+  onTestFinished(() => next.close())
+  await next.listen()
 })
 
 linuxTest('a child process inherits no descriptor of the listener', async () => {

@@ -9,6 +9,7 @@ import { AcceptingSocket } from '../../../src/server/listeners/accepting-socket.
 import { ConnectionLimit } from '../../../src/server/listeners/connection-limit.js'
 import { allocateDescriptors } from '../../../src/server/listeners/descriptor-budget.js'
 import { MemoryLog } from '../../api/v2/memory-log.js'
+import { unixTest } from '../../support/systems.js'
 
 let listening: AcceptingSocket | undefined
 let clients: Socket[] = []
@@ -48,6 +49,22 @@ test('clients beyond the limit wait, and are served when a connection closes', a
     for (const socket of accepted.slice(-4)) socket.destroy()
     await expect.poll(() => served, { timeout: 15_000 }).toBe(total)
   }
+})
+
+unixTest.each([
+  ['holds its socket', false],
+  ['returns its socket', true],
+])('a port is free after a close while a child process %s', async (_state, isResumed) => {
+  const options = { log: new MemoryLog(), onConnection: () => undefined }
+  const address = { kind: 'tcp', host: '127.0.0.1', port: 0 } as const
+  const paused = new AcceptingSocket({ ...options, address })
+  await paused.listen()
+  const port = Number(paused.boundAddress.split(':')[1])
+  paused.pause()
+  if (isResumed) paused.resume()
+  await paused.close()
+  listening = new AcceptingSocket({ ...options, address: { ...address, port } })
+  await listening.listen()
 })
 
 test('a port that another program took is bound again once it is free', async () => {
