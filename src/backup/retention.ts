@@ -66,22 +66,22 @@ export function expiredFiles(all: BackupFiles, options: Retention): readonly str
     chain,
     ...[...neededLogs, ...keptPositions].map((file) => file.chain),
   ])
-  // Without the start files since a fork, its abandoned branch would count as current again.
-  const forks = starts.filter(({ hasGap, parent }) => !hasGap && liveChains.has(parent))
-  const forked = new Set(forks.map((start) => start.chain))
-  for (const id of forked)
-    for (const start of starts) if (start.parent === id) forked.add(start.chain)
+  // The start files of all descendants stay too. They link the entries after a gap to an earlier
+  // snapshot, and keep the abandoned branch of a fork from counting as current again.
+  for (const id of liveChains)
+    for (const start of starts) if (start.parent === id) liveChains.add(start.chain)
   return [
     ...stores.filter(({ timeMs }) => !kept.has(timeMs)),
     ...positions.filter(({ timeMs }) => !kept.has(timeMs)),
     ...logs.filter((log) => !neededLogs.has(log)),
-    ...starts.filter((start) => !liveChains.has(start.chain) && !forked.has(start.chain)),
+    ...starts.filter((start) => !liveChains.has(start.chain)),
   ].map(({ name }) => name)
 }
 
 /**
  * The index after which the entries of a chain are needed: that of the oldest given snapshot in the
- * chain, or in an ancestor that it continues without a gap. Undefined if there is none.
+ * chain or in an ancestor. Undefined if there is none. An ancestor before a gap counts, because
+ * another member's archive may fill that gap, and may need these entries to fill its own.
  */
 function firstNeeded(
   chain: string,
@@ -98,8 +98,8 @@ function firstNeeded(
       first = Math.min(first ?? position.index, position.index)
     }
     const before = parents.get(at)
-    last = Math.min(last, before?.last ?? last)
-    at = before?.hasGap === true ? undefined : before?.parent
+    if (before?.hasGap === false) last = Math.min(last, before.last)
+    at = before?.parent
   }
   return first
 }

@@ -140,3 +140,20 @@ test('the start files from a fork to a later chain are kept while the abandoned 
   expect(expired(2)).toEqual([])
   expect(expired(1)).toEqual([...abandoned, ...links].sort())
 })
+
+test('the entries after gaps, which can bridge the gap of another member, expire with the snapshot before them', () => {
+  const [empty, between] = ['0000000c', '0000000d']
+  const gap = (chain: string, parent: string, last: number) =>
+    startName({ member, chain, parent, last, hasGap: true })
+  const oldest = [store(0), place(0, old, 10), log(old, 11, 20)]
+  const bridges = [
+    ...[gap(empty, old, 20), gap(between, empty, 30)],
+    ...[log(between, 41, 45), log(between, 46, 50), log(current, 61, 70)],
+  ]
+  const newest = [gap(current, between, 50), store(1), place(1, current, 70), log(current, 71, 80)]
+  const files = groupBackupFiles([...oldest, ...bridges, ...newest])
+  const expired = (retention: number) =>
+    expiredFiles(files, { member, retention, chain: current, nowMs }).toSorted()
+  expect(expired(2)).toEqual([])
+  expect(expired(1)).toEqual([...oldest, ...bridges].sort())
+})
