@@ -7,9 +7,6 @@ import { expect, onTestFinished, test } from 'vitest'
 import { RELEASES, readSurface } from '../../tools/check/releases.mjs'
 
 const root = resolve(import.meta.dirname, '../..')
-/** Before this release, only some are pinned. */
-const ALL_PINNED_SINCE = '0.10.3'
-const NUMERIC = { numeric: true }
 const newest = readFileSync(RELEASES.at(-1)?.surface ?? '', 'utf8')
 
 function check(surface: string): Readonly<{ stdout: string; status: number | null }> {
@@ -25,11 +22,10 @@ function check(surface: string): Readonly<{ stdout: string; status: number | nul
 // The first section describes this checkout. It cannot name its own commit, and a pin would compare it with itself.
 test('every release is pinned, except for the first section of the changelog', () => {
   const changelog = readFileSync(join(root, 'CHANGELOG.md'), 'utf8')
-  const [, ...earlier] = changelog.match(/(?<=^## )\S+/gm) ?? []
+  const [, ...earlier] = changelog.match(/(?<=^## ).+/gm) ?? []
   const pinned = RELEASES.map(({ version }) => version).reverse()
-  const sinceAllArePinned = (versions: readonly string[]) =>
-    versions.filter((version) => version.localeCompare(ALL_PINNED_SINCE, 'en', NUMERIC) >= 0)
-  expect(sinceAllArePinned(pinned)).toEqual(sinceAllArePinned(earlier))
+  // The releases before 1.0 share the last section, and only some of them are pinned.
+  expect(earlier.slice(0, -1)).toEqual(pinned.filter((version) => !version.startsWith('0.')))
 })
 
 test('the newest release keeps the surface of all releases', () => {
@@ -46,11 +42,12 @@ test('losing a variable fails the check', () => {
 })
 
 test('the diffs restore what each earlier release had and lacked', () => {
+  const addedLater = '\nETCD_PRESSURE_COMPACTION_RETENTION\n'
   const recorded = RELEASES.filter(({ surface }) => surface !== undefined)
   const surfaces = new Map(recorded.map((release) => [release.version, readSurface(release)]))
-  expect(surfaces.get('0.9.0')).toContain("\n  --client-threads '-1'\n")
-  expect(surfaces.get('0.9.0')).not.toContain('\nETCD_LEADER_PRIORITY\n')
-  const { stdout } = check(newest.replace('\nETCD_LEADER_PRIORITY\n', '\n'))
-  expect(stdout).toContain('0 lines of the surface of 0.9.0 are lost')
-  expect(stdout).toContain('1 lines of the surface of 0.15.0 are lost')
+  expect(surfaces.get('1.0.0')).toContain('\nRelease: 1.0.0\n')
+  expect(surfaces.get('1.0.0')).not.toContain(addedLater)
+  const { stdout } = check(newest.replace(addedLater, '\n'))
+  expect(stdout).toContain('0 lines of the surface of 1.0.0 are lost')
+  expect(stdout).toContain('1 lines of the surface of 1.1.0 are lost')
 })
