@@ -9,14 +9,14 @@ import { onPath } from '../interop/support/member-process.js'
 
 const ROOT = resolve(import.meta.dirname, '..', '..')
 /** Kept for the next run, because the first takes several minutes. */
-const PLACE = process.env.PLACES_IMAGES ?? join(ROOT, '.tmp', 'places')
-const NAME = `etcd-places-${process.pid}`
+const STORAGE = process.env.PACKAGING_IMAGES ?? join(ROOT, '.tmp', 'packaging')
+const NAME = `etcd-packaging-${process.pid}`
 const programs = ['podman', 'runc', 'iptables'].map(onPath)
 const canRun = process.getuid?.() === 0 && programs.every((path) => existsSync(path))
 const env = {
   ...process.env,
-  CONTAINERS_CONF: join(PLACE, 'containers.conf'),
-  CONTAINERS_STORAGE_CONF: join(PLACE, 'storage.conf'),
+  CONTAINERS_CONF: join(STORAGE, 'containers.conf'),
+  CONTAINERS_STORAGE_CONF: join(STORAGE, 'storage.conf'),
 }
 
 function podman(...words: readonly string[]) {
@@ -39,7 +39,7 @@ async function member(...words: readonly string[]): Promise<void> {
 describe.skipIf(!canRun)('the image', () => {
   let directory = ''
   beforeAll(() => {
-    execFileSync(join(import.meta.dirname, 'support', 'image.sh'), [PLACE], { stdio: 'ignore' })
+    execFileSync(join(import.meta.dirname, 'support', 'image.sh'), [STORAGE], { stdio: 'ignore' })
     mkdirSync(join(ROOT, '.tmp'), { recursive: true })
     directory = mkdtempSync(join(ROOT, '.tmp', 'volume-'))
   }, 900_000)

@@ -274,7 +274,7 @@ const OPTIONAL = [
     command: vitest('browsers'),
   },
   {
-    name: 'places',
+    name: 'packaging',
     minutes: 15,
     files: ['test/packaging/'],
     needs: [...CONTAINERS, 'systemd-nspawn', 'etcd'],

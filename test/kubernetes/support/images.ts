@@ -1,5 +1,5 @@
-// Builds images as archives that the cluster's nodes can import. PLACES_IMAGES names the directory of podman's storage, which is
-// shared with `npm run release-check -- places`. KUBE_REUSE_IMAGES=true uses the archives of the previous run, whatever has changed since.
+// Builds images as archives that the cluster's nodes can import. PACKAGING_IMAGES names the directory of podman's storage, which is
+// shared with `npm run release-check -- packaging`. KUBE_REUSE_IMAGES=true uses the archives of the previous run, whatever has changed since.
 import {
   copyFileSync,
   existsSync,
@@ -14,7 +14,7 @@ import { join } from 'node:path'
 import { onPath } from '../../interop/support/member-process.js'
 import { ROOT, run } from './command.js'
 
-const STORAGE = process.env.PLACES_IMAGES ?? join(ROOT, '.tmp', 'places')
+const STORAGE = process.env.PACKAGING_IMAGES ?? join(ROOT, '.tmp', 'packaging')
 const ARCHIVES = join(ROOT, '.tmp', 'kubernetes')
 
 /** The version of this checkout. */
