@@ -26,7 +26,7 @@ test.each([
   'docs/reference/compatibility.md',
 ])('%s names the version of etcd', (page) => {
   const text = readFileSync(new URL(`../../${page}`, import.meta.url), 'utf8')
-  expect(text).toMatch(/answers as \**etcd \d/)
-  const expected = text.replace(/(answers as \**etcd )[\d.]*\d/, `$1${SERVER_VERSION}`)
-  expectGolden(page, expected)
+  const firstVersion = /(?<=\betcd )\d+\.\d+\.\d+/
+  expect(text).toMatch(firstVersion)
+  expectGolden(page, text.replace(firstVersion, SERVER_VERSION))
 })

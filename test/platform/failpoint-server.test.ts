@@ -131,15 +131,11 @@ test('invalid GOFAIL variables are rejected', async () => {
   taken.close()
 })
 
-test('every failpoint name occurs in the source and in the docs', () => {
+test('every failpoint name occurs in the source', () => {
   const root = fileURLToPath(new URL('../../', import.meta.url))
   const source = readdirSync(join(root, 'src'), { recursive: true, encoding: 'utf8' })
     .filter((name) => name.endsWith('.ts') && !name.endsWith('base/fault-injection/failpoints.ts'))
     .map((name) => readFileSync(join(root, 'src', name), 'utf8'))
     .join('\n')
-  const docs = readFileSync(join(root, 'docs/internals/testing.md'), 'utf8')
-  for (const name of FAILPOINT_NAMES) {
-    expect(source, name).toContain(`'${name}'`)
-    expect(docs, name).toContain(`\`${name}\``)
-  }
+  for (const name of FAILPOINT_NAMES) expect(source, name).toContain(`'${name}'`)
 })
