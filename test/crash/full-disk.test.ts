@@ -47,7 +47,10 @@ const get = async ({ clientUrl }: MemberProcess, path: string): Promise<string> 
   (await fetch(`${clientUrl}${path}`)).text()
 
 /** Waits for a condition, and fails if a member exits for a reason that it could have avoided. */
-async function eventually(what: string, isTrue: () => boolean | Promise<boolean>): Promise<void> {
+async function untilWithoutExit(
+  what: string,
+  isTrue: () => boolean | Promise<boolean>,
+): Promise<void> {
   let exited: MemberProcess | undefined
   const check = (): boolean | Promise<boolean> => {
     exited = cluster.members.find(({ isRunning, isWanted }) => isWanted && !isRunning)
@@ -61,18 +64,21 @@ async function eventually(what: string, isTrue: () => boolean | Promise<boolean>
 }
 
 const hasMetric = (member: MemberProcess, line: string): Promise<void> =>
-  eventually(line, async () => (await get(member, '/metrics')).includes(`\n${line}\n`))
+  untilWithoutExit(line, async () => (await get(member, '/metrics')).includes(`\n${line}\n`))
 
 const rejectsPuts = (member: MemberProcess): Promise<void> =>
-  eventually('puts are rejected', async () => (await put(member, 'probe')).error === NO_SPACE)
+  untilWithoutExit('puts are rejected', async () => (await put(member, 'probe')).error === NO_SPACE)
 
 async function acceptsPuts(count: number): Promise<void> {
   const wanted = acknowledged.size + count
-  await eventually(`${count} more puts`, () => acknowledged.size >= wanted)
+  await untilWithoutExit(`${count} more puts`, () => acknowledged.size >= wanted)
 }
 
 const hasReserve = ({ dataDir }: MemberProcess): Promise<void> =>
-  eventually('a reserve', () => statSync(join(dataDir, 'member/reserve')).size >= RESERVE_BYTES)
+  untilWithoutExit(
+    'a reserve',
+    () => statSync(join(dataDir, 'member/reserve')).size >= RESERVE_BYTES,
+  )
 
 /** Pauses the member meanwhile, or the ballast could also take the reserve that the member releases. */
 function fill(member: MemberProcess): () => void {
@@ -85,7 +91,7 @@ function fill(member: MemberProcess): () => void {
 
 /** Afterwards no merge is left that could free more space. */
 const defragment = (): Promise<void> =>
-  eventually(
+  untilWithoutExit(
     'a defragmentation',
     async () => (await cluster.tryCtl([...TIMEOUT_FLAGS, 'defrag'])).code === 0,
   )
@@ -139,7 +145,7 @@ async function expectNoLoss(): Promise<void> {
 
 /** Deletes in a transaction, as Kubernetes does, and compacts. A follower may need a snapshot, so it uses the leader. */
 async function discard(name: string): Promise<void> {
-  await eventually('a deletion and a compaction', async () => {
+  await untilWithoutExit('a deletion and a compaction', async () => {
     const member = await cluster.leader()
     const { header } = await post(member, 'txn', {
       success: [{ requestDeleteRange: prefix(name) }],
@@ -191,7 +197,7 @@ test('a single member rejects growth on a full disk, and resumes', async (contex
   expect((await post(member, 'range', prefix('load'))).kvs?.length).toBeGreaterThan(0)
   const v2 = await fetch(`${member.clientUrl}/v2/keys/a?value=1`, { method: 'PUT' })
   expect(await v2.text()).toContain(NO_SPACE)
-  await eventually('doctor reports the disk', async () => {
+  await untilWithoutExit('doctor reports the disk', async () => {
     const { stdout } = await cluster.tryCtl([...TIMEOUT_FLAGS, 'doctor'], {
       program: join(ROOT, 'bin/etcdctl'),
     })
@@ -206,7 +212,7 @@ test('a single member rejects growth on a full disk, and resumes', async (contex
   await rejectsPuts(member)
   await discard('kept')
   await defragment()
-  await eventually('the compaction frees space', async () => {
+  await untilWithoutExit('the compaction frees space', async () => {
     const [, bytes] = /^etcd_disk_free_bytes (.*)$/m.exec(await get(member, '/metrics')) ?? []
     return Number(bytes) > RESERVE_BYTES
   })
@@ -217,7 +223,7 @@ test('a single member rejects growth on a full disk, and resumes', async (contex
   fill(member)
   const logged = member.log().length
   member.start()
-  await eventually('the start waits', () =>
+  await untilWithoutExit('the start waits', () =>
     member.log().slice(logged).includes('waiting for free space'),
   )
   free()
@@ -237,7 +243,9 @@ test('a member treats a disk without free inodes as full, also at its start', as
   free = disk.exhaustInodes()
   const logged = member.log().length
   member.start()
-  await eventually('the start waits', () => member.log().slice(logged).includes('free inodes'))
+  await untilWithoutExit('the start waits', () =>
+    member.log().slice(logged).includes('free inodes'),
+  )
   free()
   await expectNoLoss()
 })
@@ -261,17 +269,17 @@ test('a cluster keeps writing while the disk of a follower or of the leader is f
   let leader = await cluster.leader()
   const follower = members.find((one) => one !== leader) as MemberProcess
   for (const key of ['large/0', 'large/1', 'large/2', 'large/3'])
-    await eventually(key, async () => (await put(leader, key, MIB)).error === undefined)
+    await untilWithoutExit(key, async () => (await put(leader, key, MIB)).error === undefined)
   let free = fill(follower)
   await hasMetric(follower, isFull)
   expect(await get(follower, '/readyz')).toContain('disk_full')
-  await eventually('the snapshot is held back', () =>
+  await untilWithoutExit('the snapshot is held back', () =>
     follower.log().includes('not enough disk space for a snapshot'),
   )
   await acceptsPuts(20)
   free()
   await hasMetric(follower, 'etcd_disk_space_low 0')
-  await eventually(
+  await untilWithoutExit(
     'the follower serves',
     async () => (await put(follower, 'a')).error === undefined,
   )
@@ -286,7 +294,7 @@ test('a cluster keeps writing while the disk of a follower or of the leader is f
   leader.start()
   await acceptsPuts(20)
   free()
-  await eventually(
+  await untilWithoutExit(
     'the old leader serves',
     async () => (await put(leader, 'a')).error === undefined,
   )

@@ -21,7 +21,7 @@ import { getHashKV } from '../../../src/net/peer/calls/leader-calls.js'
 import { PEER_TIMINGS } from '../../../src/net/peer/context/peer-limits.js'
 import { Entry, Message } from '../../../src/wire/raftpb.js'
 import { message, startMember, type TestMember } from '../../net/peer/cluster.js'
-import { until as untilWithin } from '../../support/until.js'
+import { until } from '../../support/until.js'
 import { endingOf } from '../support/member-process.js'
 import { freePort } from '../support/ports.js'
 
@@ -31,10 +31,6 @@ if (!isPresent) console.warn(`skipped: ${ETCD} is not installed`)
 
 const TOKEN = 'peer-oracle'
 const calls = { dialTimeoutMs: 10_000, timeoutMs: 10_000 }
-/** The timeout for expected events, generous for a busy machine. */
-const WAIT_MAX_MS = 20_000
-const until = (condition: () => boolean): Promise<void> =>
-  untilWithin(condition, { withinMs: WAIT_MAX_MS })
 
 const idOf = (url: string): MemberId => memberId(sha1Id(Buffer.from(url + TOKEN)))
 

@@ -9,7 +9,7 @@ import type {
 import { PeerTransport } from '../../../src/net/peer/peer-transport.js'
 import type { Log, LogFields } from '../../../src/ports/log.js'
 import type { PeerEvents } from '../../../src/ports/peer-network.js'
-import { until as untilWithin } from '../../support/until.js'
+import { until } from '../../support/until.js'
 import { type Encodable, Message } from './messages.js'
 
 export const CLUSTER = clusterId(0xabcdef0123456789n)
@@ -192,10 +192,6 @@ export function attachedStreams(member: TestMember): number {
       'stream-writer-type' in fields,
   ).length
 }
-
-/** Waits at most 15 s for `condition`. */
-export const until = (condition: () => boolean): Promise<void> =>
-  untilWithin(condition, { withinMs: 15_000 })
 
 export function message(init: Encodable): Message {
   return Message.create(init)

@@ -7,7 +7,8 @@ import { request } from 'node:http'
 import { connect } from 'node:net'
 import { afterAll, beforeAll, beforeEach, describe, expect, onTestFinished, test } from 'vitest'
 import { SERVER_VERSION } from '../../../src/base/version.js'
-import { CLUSTER, message, startMember, type TestMember, until } from './cluster.js'
+import { until } from '../../support/until.js'
+import { CLUSTER, message, startMember, type TestMember } from './cluster.js'
 import { append, entries, id, Message, snapshotMessage } from './messages.js'
 
 interface Answer {

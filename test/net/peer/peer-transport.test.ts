@@ -13,6 +13,7 @@ import {
 import { MESSAGE_TYPES } from '../../../src/wire/raftpb.js'
 import { configWith } from '../../config/every-flag/from-flags.js'
 import { freePort } from '../../interop/support/ports.js'
+import { until } from '../../support/until.js'
 import {
   attachedStreams,
   CLUSTER,
@@ -23,7 +24,6 @@ import {
   startCluster,
   startMember,
   type TestMember,
-  until,
 } from './cluster.js'
 import { append, type Entry, entries, id, said, utf8 } from './messages.js'
 

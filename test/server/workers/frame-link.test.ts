@@ -3,17 +3,10 @@
 // smaller than the data.
 import { expect, test } from 'vitest'
 import { RingReader, RingWriter, ringMemory } from '../../../src/server/workers/ring-buffer.js'
+import { until } from '../../support/until.js'
 import { linkPair } from './link-pair.js'
 
 const none = (): void => undefined
-
-/** Waits a few event-loop iterations. */
-async function until(isDone: () => boolean): Promise<void> {
-  for (let turns = 0; !isDone(); turns++) {
-    if (turns > 100_000) throw new Error('it does not happen')
-    await new Promise((resolve) => setImmediate(resolve))
-  }
-}
 
 test('a ring buffer wraps around, and supports partial reads and writes', () => {
   const memory = ringMemory(8)

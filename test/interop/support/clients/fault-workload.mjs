@@ -25,7 +25,8 @@ function tolerate(error) {
   lastFailure = error
 }
 
-async function until(what, probe) {
+/** Polls `probe`, and tolerates the client errors that the injected faults cause. */
+async function retryUntil(what, probe) {
   const endMs = performance.now() + STEP_MS_MAX
   while (!(await (async () => probe())().catch(tolerate))) {
     assert(performance.now() < endMs, `not reached: ${what}; last failure: ${lastFailure}`)
@@ -105,7 +106,7 @@ let isRunning = false
 let loops = []
 
 const converged = () =>
-  until('the map equals the store', async () => {
+  retryUntil('the map equals the store', async () => {
     const entries = await etcd.json().list({ prefix: 'data/' })
     const stored = new Map(entries.map(({ key, value }) => [key, value]))
     return map.isCurrent && isDeepStrictEqual([new Map(map), replayed], [stored, stored])
@@ -120,16 +121,18 @@ const STEPS = {
   },
   async progress() {
     const [writes, locks] = [acknowledged.length, lockCount]
-    await until('writes succeed', () => acknowledged.length > writes + 2)
-    await until('the lock is acquired', () => lockCount > locks + 1)
+    await retryUntil('writes succeed', () => acknowledged.length > writes + 2)
+    await retryUntil('the lock is acquired', () => lockCount > locks + 1)
     const written = [...acknowledged]
     for (const { values } of watches)
-      await until('the watch has all writes', () => written.every((value) => values.has(value)))
-    await until('the map follows', () => map.get('data/a') >= Number(written.at(-1)))
+      await retryUntil('the watch has all writes', () =>
+        written.every((value) => values.has(value)),
+      )
+    await retryUntil('the map follows', () => map.get('data/a') >= Number(written.at(-1)))
   },
   async compact() {
     const revision = Math.min(...watches.map((state) => state.revision))
-    await until('the history is compacted', () =>
+    await retryUntil('the history is compacted', () =>
       etcd.rpc.call(METHODS.compact, { revision }).catch(({ code }) => code === 'COMPACTED'),
     )
   },
@@ -137,14 +140,16 @@ const STEPS = {
     isRunning = false
     await Promise.all(loops)
     await converged()
-    await until('the lock is free', async () => (await etcd.count({ prefix: 'lock/' })) === 0)
+    await retryUntil('the lock is free', async () => (await etcd.count({ prefix: 'lock/' })) === 0)
     for (const { code } of watches) assert.equal(code, undefined)
   },
   async restored() {
-    await until('the watches report it', () => watches.every(({ code }) => code === 'STORE_RESET'))
+    await retryUntil('the watches report it', () =>
+      watches.every(({ code }) => code === 'STORE_RESET'),
+    )
     await converged()
     assert.deepEqual([...map], [['data/saved', 0]])
-    await until('a write succeeds', write)
+    await retryUntil('a write succeeds', write)
     await converged()
   },
 }

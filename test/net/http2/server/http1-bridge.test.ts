@@ -22,6 +22,7 @@ import {
   Http1Bridge,
   type HttpExchangeLimits,
 } from '../../../../src/net/http2/server/http1-bridge.js'
+import { until } from '../../../support/until.js'
 import { EchoState, echoMethods, Note } from '../../grpc/echo-service.js'
 import { CERTIFICATE, KEY } from '../../peer/tls-fixture.js'
 
@@ -223,13 +224,6 @@ async function echo(text: string): Promise<string> {
   )
   expect([headers[':status'], trailers['grpc-status']]).toEqual([200, '0'])
   return Note.decode(body.subarray(5)).text
-}
-
-async function until(what: () => boolean): Promise<void> {
-  for (let turn = 0; turn < 2000 && !what(); turn++) {
-    await new Promise((resolve) => setTimeout(resolve, 2))
-  }
-  expect(what()).toBe(true)
 }
 
 /** Whether all resources of finished requests have been released. */

@@ -5,7 +5,8 @@ import {
   type LocalHistory,
   UNKNOWN_HISTORY,
 } from '../../../../src/net/peer/context/history-id.js'
-import { attachedStreams, message, startMember, until } from '../cluster.js'
+import { until } from '../../../support/until.js'
+import { attachedStreams, message, startMember } from '../cluster.js'
 import { snapshotMessage } from '../messages.js'
 
 const OLD = { baseRevision: 1, firstRequest: 'a'.repeat(16) }

@@ -7,7 +7,8 @@ import { snapshotFrame } from '../../../../src/net/peer/snapshot/snapshot-frame.
 import type { SnapshotBody } from '../../../../src/ports/peer-network.js'
 import { Message } from '../../../../src/wire/raftpb.js'
 import { withData } from '../../../member/with-data.js'
-import { SILENT, startCluster, startMember, type TestMember, until } from '../cluster.js'
+import { until } from '../../../support/until.js'
+import { SILENT, startCluster, startMember, type TestMember } from '../cluster.js'
 import { id, said, snapshotMessage } from '../messages.js'
 
 let members: TestMember[] = []
