@@ -7,8 +7,17 @@ import { invariant } from '../invariant.js'
 
 /** Smaller parts are allocated separately, so that at most about half of a buffer is wasted. */
 export const POOLED_BYTES_MIN = 32 * 1024
-/** Holds 256 KiB of a response with their framing. Larger parts are also allocated separately. */
-export const POOLED_BYTES_MAX = 276 * 1024
+/** The response data that the largest buffer is made for: one chunk, or one write to a socket. */
+export const POOLED_PAYLOAD_BYTES = 256 * 1024
+/**
+ * Space beyond the payload: for the tags and lengths of a chunk's key-values, or for the last
+ * HTTP/2 frame of a write. `chunk-reader.ts` and `sender.ts` assert that it is enough.
+ */
+export const POOLED_SPARE_BYTES = 20 * 1024
+/** The size of the largest buffer. Larger parts are also allocated separately. */
+export const POOLED_BYTES_MAX = POOLED_PAYLOAD_BYTES + POOLED_SPARE_BYTES
+/** The pool keeps buffers for this many chunks, the most that a member reads concurrently. */
+export const POOLED_CHUNKS_MAX = 32
 /** glibc returns an allocation of this size to the system when it is freed (bin/etcd). */
 const RETURNED_BYTES_MIN = 128 * 1024
 /** What a released buffer is filled with; see `overwriteReleasedBuffers`. */
@@ -25,12 +34,21 @@ interface SizeClass {
   pairedCount: number
 }
 
-/** By ascending size. */
+/**
+ * By ascending size. A `freeMax` limits no response: it trades allocations against the memory that
+ * stays in the pool, which is 15 MiB for all sizes together.
+ */
 const sizeClasses: readonly SizeClass[] = [
-  { bytes: POOLED_BYTES_MAX / 4, freeMax: 64, free: [], pairedCount: 0 },
-  { bytes: POOLED_BYTES_MAX / 2, freeMax: 16, free: [], pairedCount: 0 },
-  { bytes: POOLED_BYTES_MAX, freeMax: 32, free: [], pairedCount: 0 },
+  // A chunk that is copied from memory takes four of these, so they cover half as many chunks.
+  { bytes: POOLED_BYTES_MAX / 4, freeMax: 2 * POOLED_CHUNKS_MAX, free: [], pairedCount: 0 },
+  // Only a chunk that is not full, such as the last of a response, has this size.
+  { bytes: POOLED_BYTES_MAX / 2, freeMax: POOLED_CHUNKS_MAX / 2, free: [], pairedCount: 0 },
+  { bytes: POOLED_BYTES_MAX, freeMax: POOLED_CHUNKS_MAX, free: [], pairedCount: 0 },
 ]
+invariant(
+  sizeClasses.every(({ bytes }) => 2 * bytes >= RETURNED_BYTES_MIN),
+  'glibc returns a pair of pooled buffers to the system',
+)
 let overwritesReleased = false
 
 /**

@@ -1,4 +1,7 @@
+import { POOLED_PAYLOAD_BYTES, POOLED_SPARE_BYTES } from '../../../base/bytes/buffer-pool.js'
 import { threshold } from '../../../base/fault-injection/buggify.js'
+import { invariant } from '../../../base/invariant.js'
+import { framedBytes } from '../../../core/mvcc/range/key-value-fields.js'
 import type { FieldsChunk, RangeChunk, RangeCursor } from '../../../core/mvcc/range/range-cursor.js'
 import type { RpcFailure } from '../../../ports/rpc.js'
 import { failureOf } from '../method.js'
@@ -6,8 +9,12 @@ import { keyValueParts, lengthOf } from './large-range.js'
 import type { ResponseMemoryBudget } from './response-memory-budget.js'
 
 /** Maximum size of a chunk, bytes, unless it is a single key-value. */
-export const CHUNK_BYTES = 256 * 1024
+export const CHUNK_BYTES = POOLED_PAYLOAD_BYTES
 export const CHUNK_KVS_MAX = 1000
+invariant(
+  CHUNK_KVS_MAX * (framedBytes(CHUNK_BYTES) - CHUNK_BYTES) <= POOLED_SPARE_BYTES,
+  'a pooled buffer fits a chunk with the tags and lengths of its key-values',
+)
 /** A chunk this small is not worth an event-loop iteration of its own. */
 const AT_ONCE_MAX = 100
 

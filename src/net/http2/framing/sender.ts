@@ -1,6 +1,12 @@
 import { Socket } from 'node:net'
 import type { Duplex } from 'node:stream'
-import { type Part, POOLED_BYTES_MAX, PooledBuffer } from '../../../base/bytes/buffer-pool.js'
+import {
+  type Part,
+  POOLED_BYTES_MAX,
+  POOLED_SPARE_BYTES,
+  PooledBuffer,
+} from '../../../base/bytes/buffer-pool.js'
+import { invariant } from '../../../base/invariant.js'
 import { Writer } from '../../../wire/writer.js'
 import {
   FLAG,
@@ -21,8 +27,9 @@ const OUTPUT_BUFFER_BYTES = 16_384
 const POOLED_BUFFERS_MAX = 512
 /** This much buffered output is flushed early, so that the socket can apply backpressure. */
 const FLUSH_BYTES = 65_536
-/** A block is flushed once it has less space than this, which covers a frame and its header. */
-const BLOCK_SPARE_BYTES = 20 * 1024
+/** A block is flushed once it has less space than this. */
+const BLOCK_SPARE_BYTES = POOLED_SPARE_BYTES
+invariant(BLOCK_SPARE_BYTES >= FRAME_HEADER_BYTES + FRAME_BYTES_MAX, 'a block fits its last frame')
 /** Size of a block while output takes much memory, because a stalled socket keeps its block. */
 const SMALL_BLOCK_BYTES = POOLED_BYTES_MAX / 4
 /** How much more DATA other streams may send than the large responses that wait meanwhile. */
