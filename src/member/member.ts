@@ -268,7 +268,7 @@ export class Member {
 
   /** Whether the backend can grow by this many bytes within its quota. */
   hasCapacityFor(bytes: number): boolean {
-    return fitsQuota(this.backend, this.settings, bytes)
+    return fitsQuota(this.state, this.settings, bytes)
   }
 
   /** Raises this member's NOSPACE alarm in the cluster. */

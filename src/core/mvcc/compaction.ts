@@ -57,17 +57,11 @@ export class Compaction {
   #work: Work | undefined
   /** The newest revision that is waiting to be compacted; 0 = none. */
   #nextMain = 0
-  #freedRowCount = 0
   onHistoryFreed: HistoryListener | undefined
 
   constructor(state: StoreState, options: CompactionOptions) {
     this.#state = state
     this.#options = options
-  }
-
-  /** Rows freed since startup. */
-  get freedRowCount(): number {
-    return this.#freedRowCount
   }
 
   get isPending(): boolean {
@@ -96,6 +90,7 @@ export class Compaction {
     failpoint('compactBeforeCommitScheduledCompact')
     this.#state.rows.putMeta(SCHEDULED, encodeRowKey(main, 0, false))
     failpoint('compactAfterCommitScheduledCompact')
+    this.#state.index.history.onCompaction(main)
     if (!this.#options.hashesRows || previous === undefined) {
       this.#nextMain = main
       return
@@ -168,7 +163,7 @@ export class Compaction {
       index.compactSlot(work.slot, options, (link) => {
         rowCount++
         const valueBytes = chains.rowBytes(link)
-        this.#freedRowCount++
+        index.history.onFreed(valueBytes)
         rows.deleteRow(chains.main(link), chains.sub(link), chains.isTombstone(link), valueBytes)
         if (!chains.isTombstone(link)) this.onHistoryFreed?.(key, valueBytes)
       })

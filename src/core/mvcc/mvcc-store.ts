@@ -5,6 +5,7 @@ import { Compaction, compactionMeta, type HistoryListener } from './compaction.j
 import { type EventsOutcome, type EventsWanted, readEvents } from './events-since.js'
 import { hasLiveKey, type KeyValueHash } from './hash-kv.js'
 import { InflightHashes } from './inflight-hashes.js'
+import type { HistorySizes } from './key-index/history-sizes.js'
 import type { HashSeed } from './key-index/slot-table.js'
 import type { LeaseAttachments } from './lease-attachments.js'
 import { LiveBytes } from './live-bytes.js'
@@ -302,7 +303,15 @@ export class MvccStore implements RestoreTarget {
 
   /** Rows that compactions have freed since startup. */
   get freedRowCount(): number {
-    return this.#compaction.freedRowCount
+    return this.#state.index.history.freed.rowCount
+  }
+
+  /** How much compactions can free. */
+  get history(): Pick<
+    HistorySizes,
+    'backlog' | 'firstRevision' | 'freeableAt' | 'newestTombstones'
+  > {
+    return this.#state.index.history
   }
 
   /** Sets or removes the one listener for the history that compactions free. */

@@ -52,6 +52,7 @@ export interface RestoreOptions {
     | 'learnersMax'
     | 'leaseCheckpoints'
     | 'leaseCheckpointsPersist'
+    | 'logBytesMax'
     | 'quotaBytes'
     | 'backendBatchChangesMax'
     | 'backendMemory'
@@ -227,7 +228,7 @@ export async function restoreState(
     get persistsCheckpoints() {
       return settings.leaseCheckpointsPersist || storageVersionOf(membership.version) !== undefined
     },
-    hasCapacityFor: (bytes) => fitsQuota(backend, settings, bytes),
+    hasCapacityFor: (bytes) => fitsQuota({ backend, store }, settings, bytes),
     tokenIndex: () => backend.consistentIndex - (isBefore35(membership) ? 0 : 1),
   })
   return { backend, membershipRows, store, lessor, alarms, auth, membership, v2, machine }

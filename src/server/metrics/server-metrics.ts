@@ -6,6 +6,7 @@ import { idToHex, NO_MEMBER } from '../../base/ids.js'
 import { GRPC_CODES } from '../../base/net/grpc-codes.js'
 import { PROJECT_VERSION, SERVER_VERSION } from '../../base/version.js'
 import { shortVersion } from '../../core/membership/cluster-version.js'
+import { quotaUsedBytes } from '../../member/admission/quota.js'
 import type { Member } from '../../member/member.js'
 import type { PeerObserver } from '../../net/peer/context/peer-context.js'
 import { openFileCount, openFilesMax } from '../../platform/process/open-files.js'
@@ -280,7 +281,7 @@ export function feedMetrics(
     metrics.set('etcd_debugging_mvcc_total_put_size_in_bytes', store.counts.putBytes)
     metrics.set('etcd_mvcc_db_total_size_in_bytes', backend.sizeBytes)
     metrics.set('etcd_mvcc_db_total_size_in_use_in_bytes', backend.inUseBytes)
-    metrics.set('etcd_server_quota_backend_used_bytes', backend.inUseBytes)
+    metrics.set('etcd_server_quota_backend_used_bytes', quotaUsedBytes(member, member.settings))
     metrics.set('etcd_mvcc_db_open_read_transactions', store.openReadCount)
     const { successes, failures } = member.members.promotions
     metrics.set('etcd_server_learner_promote_successes', successes)

@@ -43,3 +43,40 @@ test('a follower that exceeds its quota raises a cluster-wide alarm', async () =
   ).toEqual([full?.memberId])
   expect(await scenario.propose(leader, 'put', put)).toEqual({ kind: 'failed', code: 'NO_SPACE' })
 })
+
+/** One member whose compactions free no row during the test. */
+async function withStalledCompactions() {
+  const scenario = new Scenario(1, {
+    memberCount: 1,
+    world: { ...PLAIN_WORLD, quotaBytes: QUOTA_BYTES },
+  })
+  const node = await scenario.settled()
+  const { member } = node
+  if (member === undefined) throw new Error('the member is up')
+  Object.assign(member.settings, { compactionSleepMs: 3_600_000, logBytesMax: QUOTA_BYTES })
+  /** Puts and compacts until the member is full. Returns the backend size in quotas. */
+  const fill = async (keyAt: (at: number) => string): Promise<number> => {
+    for (let at = 0; at < 100 && member.hasCapacityFor(2 * VALUE_BYTES); at++) {
+      const request = { key: bytesFromLatin1(keyAt(at)), value: new Uint8Array(VALUE_BYTES) }
+      const outcome = await scenario.propose(node, 'put', PutRequest.encode(request))
+      expect(outcome).toMatchObject({ kind: 'applied' })
+      const revision = member.currentRevision
+      await scenario.propose(node, 'compaction', CompactionRequest.encode({ revision }))
+    }
+    expect(member.alarms.isActive('NOSPACE')).toBe(false)
+    const request = { key: bytesFromLatin1('last'), value: new Uint8Array(2 * VALUE_BYTES) }
+    await scenario.propose(node, 'put', PutRequest.encode(request))
+    await scenario.until('the alarm', () => member.alarms.isActive('NOSPACE'))
+    return member.backend.inUseBytes / QUOTA_BYTES
+  }
+  return { fill }
+}
+
+test.each([
+  ['live keys reach the quota while compactions are pending', (at: number) => `k${at}`, 1],
+  ['compacted rows do not count', (at: number) => `k${Math.floor(at / 2)}`, 2],
+  ['compacted rows count beyond one quota and one Raft log', () => 'k', 3],
+])('%s', async (_title, keyAt, quotas) => {
+  const { fill } = await withStalledCompactions()
+  expect(Math.abs((await fill(keyAt)) - quotas)).toBeLessThan(0.15)
+})

@@ -1,6 +1,7 @@
 import { invariant } from '../../../base/invariant.js'
 import { tombstoneBytes } from '../stored-key-value.js'
 import { CounterColumn, WordColumn } from './columns.js'
+import { HistorySizes } from './history-sizes.js'
 import { KeyTree } from './key-tree.js'
 import { KeyTreeBuilder } from './key-tree-builder.js'
 import { LivenessLog } from './liveness-log.js'
@@ -38,6 +39,7 @@ type Links = Pick<RevisionChains, 'main' | 'sub' | 'revisionsOf' | 'rowBytes' | 
 export class KeyIndex {
   readonly #chains = new RevisionChains()
   readonly chains: Links = this.#chains
+  readonly history = new HistorySizes()
   readonly #keys: string[] = []
   readonly #slots: SlotTable
   /** The newest link of the key's chain; 0 = the slot is free. */
@@ -145,10 +147,12 @@ export class KeyIndex {
    * Records a put. Returns the slot, of which `createRevision` and `version` are then up to date.
    */
   put(key: string, main: number, sub: number): number {
+    this.history.onChange(main)
     const slot = this.#slots.get(key)
     if (slot === NO_SLOT) return this.#add(key, main, sub)
     this.#linkTombstone(slot)
     const version = this.#version.get(slot)
+    if (version !== 0) this.#countReplaced(slot)
     this.#head.set(slot, this.#chains.push(this.#head.get(slot), main, sub, false))
     if (version === 0) this.#created.set(slot, main)
     this.#version.set(slot, version + 1)
@@ -216,6 +220,9 @@ export class KeyIndex {
       this.#markDeleted(slot, row.main, row.sub)
       return
     }
+    this.history.onChange(row.main)
+    if (this.isLive(slot)) this.#countReplaced(slot)
+    if (isTombstone) this.history.onTombstone(row.bytes)
     this.#linkTombstone(slot)
     this.#head.set(slot, this.#chains.push(this.#head.get(slot), row.main, row.sub, isTombstone))
     this.setRowBytes(slot, row.bytes)
@@ -322,8 +329,16 @@ export class KeyIndex {
     return this.#chains.find(this.#head.get(slot), main) !== 0
   }
 
+  /** Counts the value of a live key as history. */
+  #countReplaced(slot: number): void {
+    this.history.onReplaced(this.#chains.rowBytes(this.#head.get(slot)))
+  }
+
   #markDeleted(slot: number, main: number, sub: number): void {
     invariant(this.isLive(slot), 'only a live key can be deleted')
+    this.history.onChange(main)
+    this.#countReplaced(slot)
+    this.history.onTombstone(tombstoneBytes(this.keyOf(slot)))
     this.#created.set(slot, main)
     this.#version.set(slot, -1 - sub)
     this.#unlinkedCount++
