@@ -3,7 +3,8 @@ import { existsSync, mkdirSync, rmSync, statfsSync, writeFileSync } from 'node:f
 import { relative, resolve } from 'node:path'
 import { buildGoProgram } from '../lib/go-program.mjs'
 import { comparisonCells, printTable } from '../lib/medians.mjs'
-import { OURS, PEER, scratchFile } from '../lib/servers.mjs'
+import { scratchFile } from '../lib/scratch.mjs'
+import { OURS, PEER } from '../lib/servers.mjs'
 import { options } from './options.mjs'
 import { ScenarioRun, valueBytesOf } from './scenario-run.mjs'
 

@@ -8,7 +8,8 @@ import { createCertificates } from '../lib/certificates.mjs'
 import { serversOf } from '../lib/comparison.mjs'
 import { buildGoProgram } from '../lib/go-program.mjs'
 import { frame, putRequest } from '../lib/grpc-frames.mjs'
-import { cpuSeconds, scratchFile, sleep, startCluster } from '../lib/servers.mjs'
+import { scratchFile } from '../lib/scratch.mjs'
+import { cpuSeconds, sleep, startCluster } from '../lib/servers.mjs'
 
 const TRANSPORTS = [
   { title: 'plain' },

@@ -3,7 +3,8 @@ import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { existsSync, mkdtempSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { freePort, scratchFile, sleep } from '../lib/servers.mjs'
+import { scratchFile } from '../lib/scratch.mjs'
+import { freePort, sleep } from '../lib/servers.mjs'
 
 const START_MS_MAX = 10_000
 const TEMPORARY_PATHS = ['client_body', 'proxy', 'fastcgi', 'uwsgi', 'scgi']

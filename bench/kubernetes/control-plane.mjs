@@ -6,7 +6,8 @@ import { Agent, request } from 'node:https'
 import { join } from 'node:path'
 import { text } from 'node:stream/consumers'
 import { createCertificates, mutualTlsFlags } from '../lib/certificates.mjs'
-import { freePort, scratchFile, sleep, startCluster } from '../lib/servers.mjs'
+import { scratchFile } from '../lib/scratch.mjs'
+import { freePort, sleep, startCluster } from '../lib/servers.mjs'
 
 /** Generous, because the API server needs a minute to start on a busy machine. */
 const READY_MS_MAX = 300_000

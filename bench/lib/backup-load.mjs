@@ -6,7 +6,8 @@ import { once } from 'node:events'
 import { existsSync, rmSync } from 'node:fs'
 import { putRequest } from './grpc-frames.mjs'
 import { fill, openSession, unary } from './load.mjs'
-import { residentBytes, scratchFile, sleep, startCluster } from './servers.mjs'
+import { scratchFile } from './scratch.mjs'
+import { residentBytes, sleep, startCluster } from './servers.mjs'
 
 /** Debian's etcdctl is the client for both servers. */
 const ETCDCTL = '/usr/bin/etcdctl'

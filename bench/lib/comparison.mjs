@@ -1,7 +1,8 @@
 /** Measures workloads on several servers in alternating rounds, and prints their ratios to etcd. */
 import { existsSync } from 'node:fs'
 import { compareRounds, median, printTable } from './medians.mjs'
-import { OURS, PEER, removeScratchOf } from './servers.mjs'
+import { removeScratchOf } from './scratch.mjs'
+import { OURS, PEER } from './servers.mjs'
 
 /**
  * @typedef {object} Metric

@@ -5,7 +5,8 @@ import { connect } from 'node:http2'
 import { connect as connectSocket } from 'node:net'
 import { field, frame, number, putRequest, readFields, watchCreateRequest } from './grpc-frames.mjs'
 import { RawStreams } from './raw-streams.mjs'
-import { cpuSeconds, scratchFile, sleep } from './servers.mjs'
+import { scratchFile } from './scratch.mjs'
+import { cpuSeconds, sleep } from './servers.mjs'
 
 function run(command, args) {
   return new Promise((done, fail) => {

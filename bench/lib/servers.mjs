@@ -1,11 +1,11 @@
 /** Starts and stops the servers under test, ours and etcd, in the same way. */
 import { spawn, spawnSync } from 'node:child_process'
-import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync } from 'node:fs'
+import { existsSync, readFileSync, rmSync } from 'node:fs'
 import { createServer } from 'node:net'
 import { delimiter, join, resolve } from 'node:path'
+import { scratchFile } from './scratch.mjs'
 
 const root = resolve(import.meta.dirname, '../..')
-const scratch = join(root, '.tmp', 'bench')
 
 /** Debian's etcd 3.4, which still has the v2 API. */
 const V2_PROGRAM = '/usr/bin/etcd'
@@ -96,8 +96,7 @@ export async function startCluster(kind, count, options = {}) {
   const peerUrl = (at) => `${peerTls ? 'https' : 'http'}://127.0.0.1:${ports[at].peer}`
   const cluster = names.map((name, at) => `${name}=${peerUrl(at)}`).join(',')
   const directoryOf = (at) =>
-    data ?? join(scratch, `${kind.name}-${process.pid}-port${ports[at].client}`)
-  mkdirSync(scratch, { recursive: true })
+    data ?? scratchFile(`${kind.name}-${process.pid}-port${ports[at].client}`)
   for (const [at, name] of names.entries()) {
     const directory = directoryOf(at)
     if (!keepData) rmSync(directory, { recursive: true, force: true })
@@ -190,16 +189,4 @@ export const anonymousBytes = (pid) => memoryBytes(pid, 'RssAnon')
 export function cpuSeconds(pid) {
   const fields = readFileSync(`/proc/${pid}/stat`, 'utf8').split(') ')[1].split(' ')
   return (Number(fields[11]) + Number(fields[12])) / 100
-}
-
-export const scratchFile = (name) => {
-  mkdirSync(scratch, { recursive: true })
-  return join(scratch, name)
-}
-
-/** Removes the data directories and files that the benchmark process `pid` left behind. */
-export function removeScratchOf(pid) {
-  for (const name of readdirSync(scratchFile('')))
-    if (name.split(/[-.]/).includes(String(pid)))
-      rmSync(join(scratch, name), { recursive: true, force: true, maxRetries: 3 })
 }

@@ -2,7 +2,7 @@
 import { execFileSync } from 'node:child_process'
 import { mkdtempSync, readFileSync, rmdirSync, rmSync } from 'node:fs'
 import { basename } from 'node:path'
-import { scratchFile } from '../lib/servers.mjs'
+import { scratchFile } from '../lib/scratch.mjs'
 
 const run = (program, ...words) => execFileSync(program, words, { encoding: 'utf8' }).trim()
 

@@ -8,7 +8,8 @@ import { createCertificates, mutualTlsFlags } from '../lib/certificates.mjs'
 import { COMPARISON_OPTIONS, compare, fail, serversOf } from '../lib/comparison.mjs'
 import { buildGoProgram } from '../lib/go-program.mjs'
 import { leaderPort } from '../lib/load.mjs'
-import { scratchFile, startCluster } from '../lib/servers.mjs'
+import { scratchFile } from '../lib/scratch.mjs'
+import { startCluster } from '../lib/servers.mjs'
 
 const options = parseCommandLine({
   description:

@@ -9,7 +9,8 @@ import { generateIdentity, identityToRecipient } from 'age-encryption'
 import { parseCommandLine } from '../../tools/lib/command-line.mjs'
 import { putRequest } from '../lib/grpc-frames.mjs'
 import { openSession, unary } from '../lib/load.mjs'
-import { cpuSeconds, OURS, residentBytes, scratchFile, startCluster } from '../lib/servers.mjs'
+import { scratchFile } from '../lib/scratch.mjs'
+import { cpuSeconds, OURS, residentBytes, startCluster } from '../lib/servers.mjs'
 
 const { megabytes } = parseCommandLine({
   description:

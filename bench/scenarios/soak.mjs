@@ -13,14 +13,8 @@ import { createAgedDirectory } from '../../test/support/aged-data.mjs'
 import { measuredEnvironment, retainedBufferBytes } from '../../test/support/retained-buffers.mjs'
 import { parseCommandLine } from '../../tools/lib/command-line.mjs'
 import { median } from '../lib/medians.mjs'
-import {
-  OURS,
-  removeScratchOf,
-  residentBytes,
-  scratchFile,
-  sleep,
-  startCluster,
-} from '../lib/servers.mjs'
+import { removeScratchOf, scratchFile } from '../lib/scratch.mjs'
+import { OURS, residentBytes, sleep, startCluster } from '../lib/servers.mjs'
 import {
   APP,
   connectTo,

@@ -4,7 +4,7 @@
  */
 import { fork } from 'node:child_process'
 import { once } from 'node:events'
-import { removeScratchOf } from '../lib/servers.mjs'
+import { removeScratchOf } from '../lib/scratch.mjs'
 
 const TIMEOUT_SECONDS = 450
 const LONG_TIMEOUT_SECONDS = 5400
