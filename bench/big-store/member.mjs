@@ -4,6 +4,7 @@ import { once } from 'node:events'
 import { rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { anonymousBytes, freePort, sleep } from '../lib/servers.mjs'
+import { checkGoTlsParameters } from '../lib/tls-parameters.mjs'
 
 /** Generous, because etcd reads its whole backend at startup. */
 const WAIT_MS_MAX = 3_600_000
@@ -46,7 +47,9 @@ export class Member {
     const flags = [
       `--name=${this.name}`,
       `--data-dir=${this.directory}`,
-      `--listen-client-urls=${[...new Set([this.httpUrl, this.loadUrl])]}`,
+      `--listen-client-urls=${this.loadUrl}`,
+      // etcd serves gRPC on a slow path if a TLS port also serves HTTP.
+      ...(this.#isTls ? [`--listen-client-http-urls=${this.httpUrl}`] : []),
       `--advertise-client-urls=${this.loadUrl}`,
       `--listen-peer-urls=${this.peerUrl}`,
       `--initial-advertise-peer-urls=${this.peerUrl}`,
@@ -76,6 +79,10 @@ export class Member {
         throw new Error(`${this.name} was not ${condition} within ${WAIT_MS_MAX / 1000} s`)
       await sleep(POLL_MS)
     }
+  }
+
+  async checkTlsParameters() {
+    if (this.#isTls) await checkGoTlsParameters(new URL(this.loadUrl).port)
   }
 
   waitUntilHealthy() {

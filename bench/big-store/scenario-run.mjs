@@ -73,6 +73,7 @@ export class ScenarioRun {
     while (this.#members.length < options.members) await this.#createMember()
     for (const member of this.#members) member.start(this.#members)
     for (const member of this.#members) await member.waitUntilHealthy()
+    await this.#members[0].checkTlsParameters()
     if (this.#scenario === 'scale') {
       await this.#load('scale-fill')
       await this.#restart()

@@ -49,7 +49,9 @@ const files = Object.entries(JSON.parse(process.argv[2]))
 const { cert, key, ca } = Object.fromEntries(
   files.map(([name, path]) => [name, readFileSync(path)]),
 )
-const tls = { cert, key, ca, requestCert: ca !== undefined, ALPNProtocols: ['h2'] }
+// The cipher that etcd and this project prefer.
+const ciphers = 'TLS_AES_128_GCM_SHA256'
+const tls = { cert, key, ca, ciphers, requestCert: ca !== undefined, ALPNProtocols: ['h2'] }
 const server =
   cert === undefined
     ? createServer({ noDelay: true }, serve)

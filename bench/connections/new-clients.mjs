@@ -1,15 +1,16 @@
 /** The workloads in which many clients connect at once to an idle or a busy member. */
 import { execFile, fork, spawn } from 'node:child_process'
 import { once } from 'node:events'
-import { mkdtempSync, writeFileSync } from 'node:fs'
+import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
 import { createCertificates } from '../lib/certificates.mjs'
 import { serversOf } from '../lib/comparison.mjs'
-import { buildGoProgram } from '../lib/go-program.mjs'
+import { buildGoProgram, goFlags } from '../lib/go-program.mjs'
 import { frame, putRequest } from '../lib/grpc-frames.mjs'
 import { scratchFile } from '../lib/scratch.mjs'
 import { cpuSeconds, sleep, startCluster } from '../lib/servers.mjs'
+import { checkGoTlsParameters } from '../lib/tls-parameters.mjs'
 
 const TRANSPORTS = [
   { title: 'plain' },
@@ -30,20 +31,24 @@ const PUTS_PER_CONNECTION = 10
 
 const DURATION = { title: 'Until all have read one key (s)', field: 'seconds', better: 'lower' }
 const HEALTH = { title: 'Slowest health check (s)', field: 'healthSeconds', better: 'lower' }
+const OPEN = {
+  title: 'p99 latency of an open connection (ms)',
+  field: 'openP99Ms',
+  better: 'lower',
+}
 const CPU = { title: 'CPU time per client (µs)', field: 'cpuMicros', better: 'lower' }
 const RETRIES = { title: 'Retries', field: 'retries', better: 'zero' }
 
 /** The paths of the files that the server and the clients load. */
 function credentialsOf({ keyType, isMutual }) {
   if (keyType === undefined) return { server: {}, client: {} }
-  const directory = mkdtempSync(scratchFile(`certificates-${process.pid}-`))
-  const all = createCertificates(directory, keyType)
+  const all = createCertificates(keyType)
   if (isMutual) return { server: all, client: all }
   return { server: { cert: all.cert, key: all.key }, client: { ca: all.ca } }
 }
 
-async function startBareServer(files) {
-  const child = fork(BARE.command[0], [JSON.stringify(files)])
+async function startBareServer({ server, client }) {
+  const child = fork(BARE.command[0], [JSON.stringify(server)])
   const exited = once(child, 'exit')
   const [port] = await Promise.race([once(child, 'message'), exited])
   if (!child.connected) throw new Error('the bare server did not start')
@@ -51,18 +56,31 @@ async function startBareServer(files) {
     child.kill('SIGKILL')
     return exited
   }
+  if (server.cert !== undefined)
+    await checkGoTlsParameters(port, client).catch((error) =>
+      stop().then(() => Promise.reject(error)),
+    )
   return { pid: child.pid, clientPort: port, stop }
 }
 
-async function startMember(kind, { cert, key, ca }) {
+async function startMember(kind, { server: { cert, key, ca }, client }) {
   const flags = [
     ...(cert === undefined ? [] : [`--cert-file=${cert}`, `--key-file=${key}`]),
     ...(ca === undefined ? [] : [`--trusted-ca-file=${ca}`, '--client-cert-auth']),
   ]
-  const cluster = await startCluster(kind, 1, { flags, tlsPort: cert !== undefined })
-  const [{ child, port, tlsPort }] = cluster.members
+  const cluster = await startCluster(kind, 1, {
+    flags,
+    tls: cert === undefined ? undefined : client,
+  })
+  const [{ child, port, tlsPort, httpsPort }] = cluster.members
   const stop = () => cluster.stop({ signal: 'SIGKILL' })
-  return { pid: child.pid, clientPort: tlsPort ?? port, plainPort: port, stop }
+  return {
+    pid: child.pid,
+    clientPort: tlsPort ?? port,
+    healthPort: httpsPort ?? port,
+    plainPort: port,
+    stop,
+  }
 }
 
 /** Keeps `puts` puts in flight while `work` runs. They are plain: h2load has no client certificates. */
@@ -103,14 +121,13 @@ export function newClientWorkloads(options) {
 
   async function measure(kind, transport, clients, isBusy) {
     const files = credentialsOf(transport)
-    const server = await (kind === BARE
-      ? startBareServer(files.server)
-      : startMember(kind, files.server))
-    const url = `${transport.keyType ? 'https' : 'http'}://127.0.0.1:${server.clientPort}`
+    const server = await (kind === BARE ? startBareServer(files) : startMember(kind, files))
+    const urlOf = (port) => `${transport.keyType ? 'https' : 'http'}://127.0.0.1:${port}`
+    const url = urlOf(server.clientPort)
+    const health = kind === BARE ? '' : urlOf(server.healthPort)
     const connect = async (count) => {
-      const settings = { url, clients: count, health: kind !== BARE, ...files.client }
-      const flags = Object.entries(settings).map(([name, value]) => `-${name}=${value}`)
-      const { stdout } = await promisify(execFile)(generator, flags)
+      const settings = { url, clients: count, health, ...files.client }
+      const { stdout } = await promisify(execFile)(generator, goFlags(settings))
       await sleep(CLOSING_MS)
       return JSON.parse(stdout)
     }
@@ -131,13 +148,13 @@ export function newClientWorkloads(options) {
       {
         title: `${clients} new clients, ${transport.title}, idle`,
         servers: [...serversOf(options), BARE],
-        metrics: [DURATION, HEALTH, CPU, RETRIES],
+        metrics: [DURATION, HEALTH, OPEN, CPU, RETRIES],
         measure: (kind) => measure(kind, transport, clients, false),
       },
       {
         title: `${clients} new clients, ${transport.title}, busy`,
         servers: serversOf(options),
-        metrics: [DURATION, HEALTH, RETRIES],
+        metrics: [DURATION, HEALTH, OPEN, RETRIES],
         measure: (kind) => measure(kind, transport, clients, true),
       },
     ]

@@ -23,7 +23,7 @@ const memberFlags = (certificates) => [
 ]
 
 const apiServerFlags = ({ ca, cert, key }, port, members) => [
-  `--etcd-servers=${members.map((member) => `https://127.0.0.1:${member.port}`).join(',')}`,
+  `--etcd-servers=${members.map((member) => `https://127.0.0.1:${member.tlsPort}`).join(',')}`,
   ...[`--etcd-cafile=${ca}`, `--etcd-certfile=${cert}`, `--etcd-keyfile=${key}`],
   ...[`--client-ca-file=${ca}`, `--tls-cert-file=${cert}`, `--tls-private-key-file=${key}`],
   ...['--bind-address=127.0.0.1', '--advertise-address=127.0.0.1', `--secure-port=${port}`],
@@ -67,9 +67,10 @@ function apiClient(agent, port) {
 
 /**
  * Starts three members of `kind`, and kube-apiserver, kube-controller-manager and kube-scheduler from the PATH. Calls `work`
- * with the members' process ids and a client of the API, and stops everything afterwards.
+ * with the members, their process ids and a client of the API, and stops everything afterwards. With `isUncached`, only the
+ * API server runs, and it has no watch cache, so every list reads from the members.
  */
-export async function withControlPlane(kind, work) {
+export async function withControlPlane(kind, work, { isUncached = false } = {}) {
   const directory = mkdtempSync(scratchFile('kubernetes-'))
   const programs = []
   let cluster
@@ -109,16 +110,7 @@ export async function withControlPlane(kind, work) {
     }
   }
 
-  try {
-    const files = createCertificates(directory)
-    cluster = await startCluster(kind, 3, { tls: true, peerTls: true, flags: memberFlags(files) })
-    const port = await freePort()
-    const [ca, cert, key] = [files.ca, files.cert, files.key].map((path) => readFileSync(path))
-    agent = new Agent({ ca, cert, key, keepAlive: true })
-    const api = apiClient(agent, port)
-    await start('kube-apiserver', apiServerFlags(files, port, cluster.members))
-    await until(() => api('GET', '/readyz'))
-
+  async function startControllers(api, files, port) {
     const kubeconfig = join(directory, 'kubeconfig')
     writeKubeconfig(kubeconfig, files, port)
     // They exit when they fail to renew their leases, which a saturated machine can delay.
@@ -133,8 +125,25 @@ export async function withControlPlane(kind, work) {
       const { items } = JSON.parse(await api('GET', '/api/v1/namespaces/default/serviceaccounts'))
       if (!items?.length) throw new Error('kube-controller-manager did not start its controllers')
     })
+  }
 
-    const result = await work({ api, pids: cluster.members.map(({ child }) => child.pid) })
+  try {
+    const files = createCertificates()
+    cluster = await startCluster(kind, 3, { tls: files, peerTls: true, flags: memberFlags(files) })
+    const port = await freePort()
+    const [ca, cert, key] = [files.ca, files.cert, files.key].map((path) => readFileSync(path))
+    agent = new Agent({ ca, cert, key, keepAlive: true })
+    const api = apiClient(agent, port)
+    const { members } = cluster
+    await start('kube-apiserver', [
+      ...apiServerFlags(files, port, members),
+      `--watch-cache=${!isUncached}`,
+    ])
+    await until(() => api('GET', '/readyz'))
+
+    if (!isUncached) await startControllers(api, files, port)
+
+    const result = await work({ api, members, pids: members.map(({ child }) => child.pid) })
     checkRunning()
     return result
   } finally {

@@ -2,12 +2,15 @@
 import { resolve } from 'node:path'
 import { parseCommandLine } from '../../tools/lib/command-line.mjs'
 import { comparisonCells, printTable } from '../lib/medians.mjs'
+import { removeScratchOf } from '../lib/scratch.mjs'
 import { anonymousBytes, cpuSeconds, OURS, PEER, sleep } from '../lib/servers.mjs'
 import { withControlPlane } from './control-plane.mjs'
+import { measureRollingRestarts } from './rolling-restarts.mjs'
 import { prepareSteadyLoad } from './steady-load.mjs'
 import { WORKLOADS } from './workloads.mjs'
 
 const STEADY_LOAD = 'Steady load'
+const ROLLING_RESTARTS = 'Rolling restarts'
 /** The members count as settled after a second in which they used less CPU time than this. */
 const SETTLED_CPU_SECONDS = 0.15
 const SETTLE_SECONDS_MAX = 60
@@ -16,7 +19,7 @@ const MEMORY_SAMPLE_MS = 100
 const options = parseCommandLine({
   description:
     'Measures the CPU time and memory of three members behind kube-apiserver, during bursts and ' +
-    'under a steady load. Run `npm run build` first. ' +
+    'under a steady load, and the lists that fail during rolling restarts. Run `npm run build` first. ' +
     'Needs openssl, kube-apiserver, kube-controller-manager and kube-scheduler on the PATH.',
   options: {
     rounds: { type: 'number', default: 3, describe: 'runs of each server; reports the medians' },
@@ -30,6 +33,7 @@ const options = parseCommandLine({
   },
 })
 const isSelected = (name) => new RegExp(options.only).test(name)
+const kinds = [PEER, { ...OURS, command: [resolve(options.program)] }]
 const bursts = WORKLOADS.filter(({ name }) => isSelected(name))
 
 function fail(message) {
@@ -92,7 +96,6 @@ async function measureWithMemory(measure, { api, pids }) {
 
 /** Runs `measure` on new members in every round, and prints one table. */
 async function compare(title, measure) {
-  const kinds = [PEER, { ...OURS, command: [resolve(options.program)] }]
   const rounds = kinds.map(() => [])
   for (let round = 0; round < options.rounds; round++) {
     for (const [at, kind] of kinds.entries())
@@ -105,11 +108,27 @@ async function compare(title, measure) {
   printTable([title, `etcd ${PEER.version}`, 'etcd-server', 'Ratio', 'Range'], rows)
 }
 
+/** Prints the counts of every round, because a median would hide a rare failure. */
+async function compareRollingRestarts() {
+  const rounds = kinds.map(() => [])
+  for (let round = 0; round < options.rounds; round++) {
+    for (const [at, kind] of kinds.entries())
+      rounds[at].push(await withControlPlane(kind, measureRollingRestarts, { isUncached: true }))
+  }
+  const rows = Object.keys(rounds[0][0]).map((name) => [
+    name,
+    ...rounds.map((results) => results.map((result) => result[name]).join(', ')),
+  ])
+  printTable([ROLLING_RESTARTS, `etcd ${PEER.version}`, 'etcd-server'], rows)
+}
+
+process.on('exit', () => removeScratchOf(process.pid))
 if (!Number.isInteger(options.minutes) || options.minutes < 2)
   fail('--minutes must be a whole number of at least 2')
-if (bursts.length === 0 && !isSelected(STEADY_LOAD)) {
-  const names = [...WORKLOADS.map(({ name }) => name), STEADY_LOAD]
+if (bursts.length === 0 && !isSelected(STEADY_LOAD) && !isSelected(ROLLING_RESTARTS)) {
+  const names = [...WORKLOADS.map(({ name }) => name), STEADY_LOAD, ROLLING_RESTARTS]
   fail(`no workload matches --only '${options.only}'. The workloads are:\n${names.join('\n')}`)
 }
 if (bursts.length > 0) await compare('Bursts', measureBursts)
 if (isSelected(STEADY_LOAD)) await compare(STEADY_LOAD, measureSteadyLoad)
+if (isSelected(ROLLING_RESTARTS)) await compareRollingRestarts()

@@ -1,6 +1,8 @@
 /** Certificates for the members and clients of a benchmark. Needs `openssl`. */
 import { execFileSync } from 'node:child_process'
+import { mkdtempSync } from 'node:fs'
 import { join } from 'node:path'
+import { scratchFile } from './scratch.mjs'
 
 const KEY_OPTIONS = {
   rsa: ['-newkey', 'rsa:2048'],
@@ -10,11 +12,11 @@ const KEY_OPTIONS = {
 /**
  * Creates a CA, and one certificate that every server and client uses. Like kubeadm's, the keys are
  * RSA 2048 by default, and the subject may administer a Kubernetes cluster.
- * @param {string} directory
  * @param {'rsa' | 'ecdsa'} [keyType]
  * @returns {{ca: string, cert: string, key: string}} the paths of the files
  */
-export function createCertificates(directory, keyType = 'rsa') {
+export function createCertificates(keyType = 'rsa') {
+  const directory = mkdtempSync(scratchFile(`certificates-${process.pid}-`))
   const [ca, caKey, cert, key] = ['ca.crt', 'ca.key', 'tls.crt', 'tls.key'].map((name) =>
     join(directory, name),
   )

@@ -2,7 +2,7 @@
 import { existsSync } from 'node:fs'
 import { compareRounds, median, printTable } from './medians.mjs'
 import { removeScratchOf } from './scratch.mjs'
-import { OURS, PEER } from './servers.mjs'
+import { OURS, OURS_WITH_THREADS, PEER } from './servers.mjs'
 
 /**
  * @typedef {object} Metric
@@ -22,6 +22,7 @@ export const COMPARISON_OPTIONS = {
   only: { type: 'string', describe: 'run only the rows whose title matches this expression' },
   rounds: { type: 'number', default: 3, describe: 'trials of each server; reports the medians' },
   baseline: { type: 'string', describe: 'also measure this program, such as an earlier release' },
+  threads: { type: 'boolean', default: false, describe: 'also measure two client threads' },
 }
 
 /** Prints the message, and exits with code 1. */
@@ -30,8 +31,8 @@ export function fail(message) {
   process.exit(1)
 }
 
-/** The servers to compare: `peer`, the baseline if there is one, and this checkout. */
-export const serversOf = ({ baseline }, peer = PEER) => [
+/** The servers to compare: `peer`, the baseline, and this checkout without and with client threads. */
+export const serversOf = ({ baseline, threads }, peer = PEER) => [
   {
     ...peer,
     title: process.env.BENCH_PEER && peer === PEER ? 'BENCH_PEER' : `etcd ${peer.version}`,
@@ -40,9 +41,11 @@ export const serversOf = ({ baseline }, peer = PEER) => [
     ? []
     : [{ ...OURS, name: 'baseline', title: 'baseline', command: [baseline] }]),
   { ...OURS, title: 'etcd-server' },
+  ...(threads ? [{ ...OURS_WITH_THREADS, title: 'with client threads' }] : []),
 ]
 
-const format = (amount) => amount.toFixed(amount < 10 ? 2 : amount < 100 ? 1 : 0)
+/** Three significant digits, or a whole number. */
+export const format = (amount) => amount.toFixed(amount < 10 ? 2 : amount < 100 ? 1 : 0)
 
 /** `rounds` and `referenceRounds` hold the result of each trial, or undefined if it failed. */
 function cellOf({ field, better }, rounds, referenceRounds) {
@@ -72,11 +75,12 @@ async function runTrial({ title, measure }, server) {
 }
 
 /**
- * Prints one table for each selected workload, and the result of each trial to standard error.
+ * Measures each selected workload, prints the result of each trial to standard error, and yields
+ * the workload with its `results`: for each server, the result of each round.
  * @param {Workload[]} workloads
  * @param {{only?: string, rounds: number}} options
  */
-export async function compare(workloads, { only = '', rounds }) {
+export async function* measureAll(workloads, { only = '', rounds }) {
   const selected = workloads.filter(({ title }) => new RegExp(only, 'i').test(title))
   if (selected.length === 0)
     fail(
@@ -87,16 +91,22 @@ export async function compare(workloads, { only = '', rounds }) {
     if (!existsSync(command[0])) fail(`the server ${command[0]} does not exist`)
   process.on('exit', () => removeScratchOf(process.pid))
 
+  for (const workload of selected) {
+    const results = workload.servers.map(() => [])
+    for (let round = 0; round < rounds; round++)
+      for (const [at, server] of workload.servers.entries())
+        results[at].push(await runTrial(workload, server))
+    yield { ...workload, results }
+  }
+}
+
+/** Prints one table for each workload that `measureAll` measures. */
+export async function compare(workloads, options) {
   process.stdout.write(
     `Node.js ${process.versions.node}. A cell shows the median, its ratio to the first server, ` +
       'and the range of that ratio. A ratio above 1 is better.\n',
   )
-  for (const workload of selected) {
-    const { title, servers, metrics } = workload
-    const results = servers.map(() => [])
-    for (let round = 0; round < rounds; round++)
-      for (const [at, server] of servers.entries())
-        results[at].push(await runTrial(workload, server))
+  for await (const { title, servers, metrics, results } of measureAll(workloads, options)) {
     printTable(
       [title, ...servers.map((server) => server.title)],
       metrics.map((metric) => [

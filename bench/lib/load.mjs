@@ -7,6 +7,7 @@ import { field, frame, number, putRequest, readFields, watchCreateRequest } from
 import { RawStreams } from './raw-streams.mjs'
 import { scratchFile } from './scratch.mjs'
 import { cpuSeconds, sleep } from './servers.mjs'
+import { checkTlsParameters } from './tls-parameters.mjs'
 
 function run(command, args) {
   return new Promise((done, fail) => {
@@ -58,9 +59,11 @@ export async function grpcLoad(load) {
     'te: trailers',
     ...(load.rate === undefined ? [] : [`--rps=${load.rate / connections}`]),
     ...(token === undefined ? [] : ['-H', `token: ${token}`]),
+    ...(tls ? ['--groups=X25519', '--tls13-ciphers=TLS_AES_128_GCM_SHA256'] : []),
     `${tls ? 'https' : 'http'}://127.0.0.1:${port}${path}`,
   ])
   const cpuAfter = pids.reduce((sum, pid) => sum + cpuSeconds(pid), 0)
+  if (tls) checkTlsParameters('h2load', output.match(/^(Server Temp Key|Cipher): .*/gm).join(', '))
   const perSecond = Number(/finished in [^,]+, ([\d.]+) req\/s/.exec(output)?.[1])
   const succeeded = Number(/(\d+) succeeded/.exec(output)?.[1])
   if (succeeded !== requests)

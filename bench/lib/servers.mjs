@@ -1,9 +1,11 @@
 /** Starts and stops the servers under test, ours and etcd, in the same way. */
 import { spawn, spawnSync } from 'node:child_process'
+import { once } from 'node:events'
 import { existsSync, readFileSync, rmSync } from 'node:fs'
 import { createServer } from 'node:net'
 import { delimiter, join, resolve } from 'node:path'
 import { scratchFile } from './scratch.mjs'
+import { checkGoTlsParameters } from './tls-parameters.mjs'
 
 const root = resolve(import.meta.dirname, '../..')
 
@@ -45,6 +47,9 @@ export const OURS = {
   extra: ['--log-level=error'],
 }
 
+/** This checkout with two client threads. */
+export const OURS_WITH_THREADS = { ...OURS, extra: [...OURS.extra, '--client-threads=2'] }
+
 /** The kernel may offer a port again before its server has bound it. */
 const offeredPorts = new Set()
 
@@ -63,11 +68,11 @@ export const sleep = (ms) => new Promise((done) => setTimeout(done, ms))
 /** Generous, because a start can take ten times as long on a busy machine. */
 const HEALTHY_MS_MAX = 60_000
 
-async function untilHealthy(port, child) {
+async function untilHealthy({ httpPort, child }) {
   const untilMs = performance.now() + HEALTHY_MS_MAX
   while (performance.now() < untilMs) {
     if (child.exitCode !== null) throw new Error(`the server exited with ${child.exitCode}`)
-    const ok = await fetch(`http://127.0.0.1:${port}/health`)
+    const ok = await fetch(`http://127.0.0.1:${httpPort}/health`)
       .then(async (answer) => answer.ok && (await answer.text()).includes('true'))
       .catch(() => false)
     if (ok) return
@@ -76,21 +81,41 @@ async function untilHealthy(port, child) {
   throw new Error(`the server did not become healthy within ${HEALTHY_MS_MAX / 1000} s`)
 }
 
+/** The URLs of a member's client ports: `grpc` for --listen-client-urls, and `http` if it has its own. */
+function clientUrlsOf(ports, { sharedTlsPort }) {
+  const urls = (plain, secure) => [
+    `http://127.0.0.1:${plain}`,
+    ...(secure === undefined ? [] : [`https://127.0.0.1:${secure}`]),
+  ]
+  return {
+    grpc: urls(ports.client, sharedTlsPort ? ports.client : ports.tls),
+    http: ports.http === undefined ? [] : urls(ports.http, ports.https),
+  }
+}
+
 /**
- * Starts a cluster and returns the ports, processes and data directories of its members. With
- * `tls`, the client port accepts both TLS and plain connections. With `tlsPort`, each member has a
- * second client port for TLS alone, whose certificate `flags` must name. `createData` is called for
- * each member before any starts. A member's `startAgain` replaces its `child` after that has exited.
+ * Starts a cluster and returns the ports, processes and data directories of its members.
+ *
+ * With `tls`, each member also has a `tlsPort`, whose certificate `flags` must name. `tls` has the
+ * paths `ca`, `cert` and `key` that a client needs. HTTP then moves to `httpPort` and `httpsPort`,
+ * because etcd serves gRPC on a slow path if a TLS port has both; `kind.isOnePort` prevents that.
+ * With `sharedTlsPort` instead, the one client port accepts both plain connections and TLS.
+ *
+ * `createData` is called for each member before any starts. A member's `startAgain` replaces its
+ * `child` after that has exited.
  */
 export async function startCluster(kind, count, options = {}) {
   const { keepData = false, data, createData, flags = [], stderr = 'inherit' } = options
-  const { tls = false, tlsPort = false, peerTls = false } = options
+  const { tls, sharedTlsPort = false, peerTls = false } = options
+  const hasHttpPorts = tls !== undefined && !kind.isOnePort
   const names = Array.from({ length: count }, (_, at) => `m${at}`)
   const ports = await Promise.all(
     names.map(async () => ({
       client: await freePort(),
       peer: await freePort(),
-      tls: tlsPort ? await freePort() : undefined,
+      tls: tls === undefined ? undefined : await freePort(),
+      http: hasHttpPorts ? await freePort() : undefined,
+      https: hasHttpPorts ? await freePort() : undefined,
     })),
   )
   const peerUrl = (at) => `${peerTls ? 'https' : 'http'}://127.0.0.1:${ports[at].peer}`
@@ -105,43 +130,31 @@ export async function startCluster(kind, count, options = {}) {
   const startedMs = performance.now()
   const members = names.map((name, at) => {
     const directory = directoryOf(at)
-    const client = `http://127.0.0.1:${ports[at].client}`
-    const peer = peerUrl(at)
-    const clientUrls = [client]
-    if (tls) clientUrls.push(client.replace('http:', 'https:'))
-    if (tlsPort) clientUrls.push(`https://127.0.0.1:${ports[at].tls}`)
-    const start = () =>
-      spawn(
-        kind.command[0],
-        [
-          ...kind.command.slice(1),
-          '--name',
-          name,
-          '--data-dir',
-          directory,
-          '--listen-client-urls',
-          clientUrls.join(','),
-          ...(tls ? ['--auto-tls'] : []),
-          ...(peerTls ? ['--peer-auto-tls'] : []),
-          '--advertise-client-urls',
-          client,
-          '--listen-peer-urls',
-          peer,
-          '--initial-advertise-peer-urls',
-          peer,
-          '--initial-cluster',
-          cluster,
-          ...kind.extra,
-          ...flags,
-        ],
-        { stdio: ['ignore', 'ignore', stderr] },
-      )
+    const urls = clientUrlsOf(ports[at], options)
+    const words = [
+      ...kind.command.slice(1),
+      `--name=${name}`,
+      `--data-dir=${directory}`,
+      `--listen-client-urls=${urls.grpc}`,
+      ...(hasHttpPorts ? [`--listen-client-http-urls=${urls.http}`] : []),
+      ...(sharedTlsPort ? ['--auto-tls'] : []),
+      ...(peerTls ? ['--peer-auto-tls'] : []),
+      `--advertise-client-urls=${urls.grpc[0]}`,
+      `--listen-peer-urls=${peerUrl(at)}`,
+      `--initial-advertise-peer-urls=${peerUrl(at)}`,
+      `--initial-cluster=${cluster}`,
+      ...kind.extra,
+      ...flags,
+    ]
+    const start = () => spawn(kind.command[0], words, { stdio: ['ignore', 'ignore', stderr] })
     const member = {
       name,
       child: start(),
       directory,
       port: ports[at].client,
       tlsPort: ports[at].tls,
+      httpPort: ports[at].http ?? ports[at].client,
+      httpsPort: ports[at].https ?? ports[at].tls,
       startAgain() {
         member.child = start()
       },
@@ -149,7 +162,8 @@ export async function startCluster(kind, count, options = {}) {
     return member
   })
   try {
-    for (const member of members) await untilHealthy(member.port, member.child)
+    for (const member of members) await untilHealthy(member)
+    if (tls !== undefined) await checkGoTlsParameters(members[0].tlsPort, tls)
   } catch (error) {
     for (const { child } of members) child.kill('SIGKILL')
     throw error
@@ -174,6 +188,15 @@ export async function startCluster(kind, count, options = {}) {
   }
 }
 
+/** Shuts a member down gracefully, starts it again after `downMs`, and waits until it is healthy. */
+export async function restartGracefully(member, downMs = 0) {
+  if (!member.child.kill('SIGTERM')) throw new Error(`${member.name} exited by itself`)
+  await once(member.child, 'exit')
+  await sleep(downMs)
+  member.startAgain()
+  await untilHealthy(member)
+}
+
 function memoryBytes(pid, name) {
   const line = new RegExp(`${name}:\\s+(\\d+) kB`).exec(readFileSync(`/proc/${pid}/status`, 'utf8'))
   return Number(line?.[1] ?? 0) * 1024
@@ -185,8 +208,13 @@ export const residentBytes = (pid) => memoryBytes(pid, 'VmRSS')
 /** Resident bytes without mapped files, such as the program and etcd's backend. */
 export const anonymousBytes = (pid) => memoryBytes(pid, 'RssAnon')
 
-/** Seconds of CPU a process has used. */
-export function cpuSeconds(pid) {
-  const fields = readFileSync(`/proc/${pid}/stat`, 'utf8').split(') ')[1].split(' ')
+function cpuSecondsIn(directory) {
+  const fields = readFileSync(`${directory}/stat`, 'utf8').split(') ')[1].split(' ')
   return (Number(fields[11]) + Number(fields[12])) / 100
 }
+
+/** Seconds of CPU time that all threads of a process have used. */
+export const cpuSeconds = (pid) => cpuSecondsIn(`/proc/${pid}`)
+
+/** Seconds of CPU time that the main thread of a process has used. */
+export const mainThreadCpuSeconds = (pid) => cpuSecondsIn(`/proc/${pid}/task/${pid}`)

@@ -1,14 +1,10 @@
 /** `npm run bench:recovery`. docs/reference/benchmarks.md describes the method. */
-import { spawn } from 'node:child_process'
 import { once } from 'node:events'
-import { mkdtempSync } from 'node:fs'
-import { createInterface } from 'node:readline'
 import { parseCommandLine } from '../../tools/lib/command-line.mjs'
 import { createCertificates, mutualTlsFlags } from '../lib/certificates.mjs'
 import { COMPARISON_OPTIONS, compare, fail, serversOf } from '../lib/comparison.mjs'
-import { buildGoProgram } from '../lib/go-program.mjs'
+import { buildGoProgram, withLoadGenerator } from '../lib/go-program.mjs'
 import { leaderPort } from '../lib/load.mjs'
-import { scratchFile } from '../lib/scratch.mjs'
 import { startCluster } from '../lib/servers.mjs'
 
 const options = parseCommandLine({
@@ -66,31 +62,20 @@ async function restartAll({ members }) {
   return { killed: members, neededElections: 1 }
 }
 
-async function runLoad(cluster, certificates, inject) {
+function runLoad(cluster, certificates, inject) {
   const { clients, listers, rate, ttl, seconds } = options
   const endpoints = cluster.members.map(urlOf)
-  const settings = { endpoints, clients, listers, rate, ttl, seconds, ...certificates }
-  const flags = Object.entries(settings).map(([name, value]) => `-${name}=${value}`)
-  const child = spawn(generator, flags, { stdio: ['pipe', 'pipe', 'inherit'] })
-  // The end of the output reports a generator that has exited.
-  child.stdin.on('error', () => undefined)
-  const lines = createInterface(child.stdout)[Symbol.asyncIterator]()
-  async function nextLine() {
-    const { done, value } = await lines.next()
-    if (done) throw new Error('the load generator failed')
-    return value
-  }
-  try {
+  const health = cluster.members.map(({ httpsPort }) => `https://127.0.0.1:${httpsPort}`)
+  const settings = { endpoints, health, clients, listers, rate, ttl, seconds, ...certificates }
+  return withLoadGenerator(generator, settings, async ({ nextLine, sendLine }) => {
     await nextLine()
     const { killed, neededElections } = await inject(cluster)
     const running = cluster.members.filter(isRunning)
-    child.stdin.write(`${killed.map(urlOf)}\n`)
+    sendLine(killed.map(urlOf))
     const { terms, ...result } = JSON.parse(await nextLine())
     if (!running.every(isRunning)) throw new Error('a member exited by itself')
     return { ...result, unneededElections: terms - neededElections }
-  } finally {
-    child.kill('SIGKILL')
-  }
+  })
 }
 
 const workload = (title, inject) => ({
@@ -98,12 +83,10 @@ const workload = (title, inject) => ({
   servers: serversOf(options),
   metrics: METRICS,
   async measure(kind) {
-    const certificates = createCertificates(
-      mkdtempSync(scratchFile(`certificates-${process.pid}-`)),
-    )
+    const certificates = createCertificates()
     const flags = mutualTlsFlags(certificates)
     // etcd logs a warning for each call whose client has left.
-    const settings = { flags, tlsPort: true, peerTls: true, stderr: 'ignore' }
+    const settings = { flags, tls: certificates, peerTls: true, stderr: 'ignore' }
     const cluster = await startCluster(kind, 3, settings)
     return runLoad(cluster, certificates, inject).finally(() => cluster.stop({ signal: 'SIGKILL' }))
   },

@@ -87,7 +87,7 @@ Object.assign(process.env, measuredEnvironment(reports))
 const stderr = openSync(serverLog, 'a')
 const cluster = await startCluster(OURS, 3, {
   stderr,
-  tls: true,
+  sharedTlsPort: true,
   peerTls: true,
   createData: (member) => createAgedDirectory(member, AGE),
   flags: [

@@ -99,7 +99,7 @@ export const largePut = (valueBytes) => (kind) =>
 export const overTls = (method, message) => (kind) => {
   const work = async (cluster) => {
     const load = {
-      port: cluster.port,
+      port: cluster.members[0].tlsPort,
       pids: pidsOf(cluster),
       connections: 100,
       streams: 10,
@@ -111,7 +111,7 @@ export const overTls = (method, message) => (kind) => {
     await send(method, message, WARM_UP_PUTS * scale)
     return send(method, message, 40_000 * scale)
   }
-  return withCluster(kind, 1, work, { tls: true })
+  return withCluster(kind, 1, work, { tls: {}, flags: ['--auto-tls'] })
 }
 
 /** Pages of 500 keys, as clients request them when they list a prefix. */
