@@ -35,20 +35,19 @@ const digestOf = (content: string | Uint8Array, encoding: 'base64' | 'base64url'
  * Security headers: the page runs only its own script, calls only this member, and cannot be
  * framed. This prevents script and style injection through keys or values, and clickjacking.
  */
-const securityHeaders = (styles: readonly string[]): HeaderList => [
-  'Content-Security-Policy',
-  [
+function securityHeaders(styles: readonly string[]): HeaderList {
+  const policy = [
     "default-src 'none'; script-src 'self'; connect-src 'self'",
     `style-src ${styles.map((style) => `'sha256-${digestOf(style, 'base64')}'`).join(' ') || "'none'"}`,
     "img-src data:; base-uri 'none'; form-action 'none'; frame-ancestors 'none'",
-  ].join('; '),
-  'X-Frame-Options',
-  'DENY',
-  'X-Content-Type-Options',
-  'nosniff',
-  'Referrer-Policy',
-  'no-referrer',
-]
+  ]
+  return [
+    ['Content-Security-Policy', policy.join('; ')],
+    ['X-Frame-Options', 'DENY'],
+    ['X-Content-Type-Options', 'nosniff'],
+    ['Referrer-Policy', 'no-referrer'],
+  ].flat()
+}
 
 /** The contents of the page's inline style elements. */
 const stylesIn = (page: string): string[] =>

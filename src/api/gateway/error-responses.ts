@@ -29,11 +29,9 @@ export const httpStatusOf = (status: GrpcStatus): number => HTTP_STATUS[status][
 
 /** The headers of a successful call. */
 export const SUCCESS_HEADERS: HeaderList = [
-  'Content-Type',
-  JSON_TYPE,
-  'Grpc-Metadata-Content-Type',
-  'application/grpc',
-]
+  ['Content-Type', JSON_TYPE],
+  ['Grpc-Metadata-Content-Type', 'application/grpc'],
+].flat()
 
 /** Responds to a call that failed before its first message. */
 export function sendFailure(

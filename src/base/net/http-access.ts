@@ -20,14 +20,12 @@ export type HttpAccess = (
 
 const NO_HEADERS: readonly string[] = []
 
-const corsHeaders = (origin: string): readonly string[] => [
-  'Access-Control-Allow-Headers',
-  'accept, content-type, authorization',
-  'Access-Control-Allow-Methods',
-  'POST, GET, OPTIONS, PUT, DELETE',
-  'Access-Control-Allow-Origin',
-  origin,
-]
+const corsHeaders = (origin: string): readonly string[] =>
+  [
+    ['Access-Control-Allow-Headers', 'accept, content-type, authorization'],
+    ['Access-Control-Allow-Methods', 'POST, GET, OPTIONS, PUT, DELETE'],
+    ['Access-Control-Allow-Origin', origin],
+  ].flat()
 
 /**
  * The host of a Host header, without port or brackets. Several colons without brackets are IPv6.

@@ -87,16 +87,13 @@ async function prepare(
     openWholeState(sources, loss),
   )
   const walDir = values.text('wal-dir')
-  const start = shellCommand([
-    'etcd',
-    '--name',
-    cluster.name,
-    '--data-dir',
-    dataDir,
-    ...(walDir === '' ? [] : ['--wal-dir', walDir]),
-    '--initial-advertise-peer-urls',
-    cluster.peerUrls,
-  ])
+  const startFlags = [
+    ['--name', cluster.name],
+    ['--data-dir', dataDir],
+    walDir === '' ? [] : ['--wal-dir', walDir],
+    ['--initial-advertise-peer-urls', cluster.peerUrls],
+  ]
+  const start = shellCommand(['etcd', ...startFlags.flat()])
   return (
     `\n${shellWord(dataDir)} begins a new cluster with the data of ${shellWord(newest.dataDir)}, ` +
     `which is unchanged. Start it with the other flags that the member had, and with:\n` +
@@ -127,16 +124,13 @@ function rescueCommandOf(
   let dataDir = stem
   for (let number = 2; existsSync(dataDir); number += 1) dataDir = `${stem}-${number}`
   const given = CLUSTER_FLAGS.filter((name) => values.isGiven(name))
-  return shellCommand([
-    'etcdutl',
-    'rescue',
-    '--data-dir',
-    dataDir,
-    ...given.flatMap((name) => [`--${name}`, String(values.valueOf(name))]),
-    ...(values.isGiven('bump-revision') ? [] : ['--bump-revision', ADVISED_REVISION_BUMP]),
-    ...values.list('identity-file').flatMap((path) => ['--identity-file', path]),
-    ...positional(...words),
-  ])
+  const flags = [
+    ['--data-dir', dataDir],
+    ...given.map((name) => [`--${name}`, String(values.valueOf(name))]),
+    values.isGiven('bump-revision') ? [] : ['--bump-revision', ADVISED_REVISION_BUMP],
+    ...values.list('identity-file').map((path) => ['--identity-file', path]),
+  ]
+  return shellCommand(['etcdutl', 'rescue', ...flags.flat(), ...positional(...words)])
 }
 
 const isBackup = (word: string): boolean => statPath(word)?.isFile() === true
