@@ -17,8 +17,36 @@ import type { ReplicatedState } from './replicated-state.js'
 import type { RequestIds } from './request-ids.js'
 import type { WatchHub } from './watch/watch-hub.js'
 
+/** The ports and observers that `composeMember` passes on to the member unchanged. */
+export interface SharedPorts {
+  /** Without it, the member does not watch its free space, and a full disk is fatal. */
+  readonly space?: DiskSpace | undefined
+  readonly clock: Clock
+  readonly scheduler: Scheduler
+  /** Runs `work` periodically until the process exits. */
+  readonly every: (intervalMs: number, work: () => void) => void
+  readonly log: Log
+  readonly leaderCalls: LeaderCalls
+  /** Hashes the plaintext passwords that etcd 3.4 puts into the Raft log. */
+  readonly passwords: Passwords
+  /** Whether a write of this size must be rejected because memory is low. */
+  readonly isShortOfMemory?: ((bytes: number) => boolean) | undefined
+  /** The memory that the member may hold on behalf of its clients. Default: unlimited. */
+  readonly memoryBudget?: MemoryBudget | undefined
+  readonly observer?: MemberObserver | undefined
+  /** Undefined if tracing is disabled. */
+  readonly tracer?: RequestTracer | undefined
+  /**
+   * Called after each entry, in order; after a restart also for entries that the backend already
+   * has.
+   */
+  readonly onEntryApplied?: ((entry: Entry) => void) | undefined
+  /** Notified when tokens are issued or invalidated. */
+  readonly authObserver?: AuthObserver | undefined
+}
+
 /** Everything a member needs from outside. Each of its parts picks the fields that it uses. */
-export interface MemberOptions {
+export interface MemberOptions extends SharedPorts {
   readonly id: MemberId
   readonly clusterId: ClusterId
   readonly settings: MemberSettings
@@ -33,17 +61,9 @@ export interface MemberOptions {
   /** The state at startup; `CurrentState` tracks its replacements. */
   readonly state: ReplicatedState
   readonly hub: WatchHub
-  readonly log: Log
   readonly wal: MemberWal
-  /** Without it, the member does not watch its free space, and a full disk is fatal. */
-  readonly space?: DiskSpace | undefined
   readonly network: PeerNetwork
-  readonly leaderCalls: LeaderCalls
   readonly requestIds: RequestIds
-  readonly clock: Clock
-  readonly scheduler: Scheduler
-  /** Runs `work` periodically until the process exits. */
-  readonly every: (intervalMs: number, work: () => void) => void
   /** Installs a received snapshot: swaps the backend's content and restores the state from it. */
   readonly installState: (
     snapshot: Snapshot,
@@ -58,19 +78,4 @@ export interface MemberOptions {
   readonly endProcess: (message: string, cause: unknown) => void
   /** This member was removed from the cluster. */
   readonly onRemoved: () => void
-  readonly observer?: MemberObserver | undefined
-  /** Undefined if tracing is disabled. */
-  readonly tracer?: RequestTracer | undefined
-  /**
-   * Called after each entry, in order; after a restart also for entries that the backend already
-   * has.
-   */
-  readonly onEntryApplied?: ((entry: Entry) => void) | undefined
-  /** Whether a write of this size must be rejected because memory is low. */
-  readonly isShortOfMemory?: ((bytes: number) => boolean) | undefined
-  /** The memory that the member may hold on behalf of its clients. Default: unlimited. */
-  readonly memoryBudget?: MemoryBudget | undefined
-  /** Hashes the plaintext passwords that etcd 3.4 puts into the Raft log. */
-  readonly passwords: Passwords
-  readonly authObserver?: AuthObserver | undefined
 }

@@ -39,7 +39,7 @@ export async function composeMember<Network extends PeerNetwork>(
   opened?: KeyValueEngine,
 ): Promise<{ readonly member: Member; readonly network: Network }> {
   const { start, settings, ports } = options
-  const { engines, clock, scheduler, log, adapt } = ports
+  const { engines, scheduler, log, adapt } = ports
   const snapshotIndex = start.snapshot?.metadata.index ?? ZERO_INDEX
   let member: Member | undefined
   const restore = (
@@ -101,6 +101,7 @@ export async function composeMember<Network extends PeerNetwork>(
   const unsavedHardState = raiseCommitToProven(start.storage, state.backend.consistentIndex)
   const node = createNode(options)
   member = new Member({
+    ...ports,
     id: start.id,
     clusterId: start.clusterId,
     settings,
@@ -111,15 +112,9 @@ export async function composeMember<Network extends PeerNetwork>(
     snapshotIndex,
     state,
     hub,
-    log,
     wal: adapt?.log?.(wal) ?? wal,
-    space: ports.space,
     network,
-    leaderCalls: ports.leaderCalls,
     requestIds: new RequestIds(start.id, ports.entropy),
-    clock,
-    scheduler,
-    every: ports.every,
     stageSnapshot: async (message, body) => {
       const onReceived = current().beginWork('received-snapshot')
       await checkReceivedSnapshot(message, scheduler)
@@ -141,13 +136,6 @@ export async function composeMember<Network extends PeerNetwork>(
         )
     },
     endProcess: (message, cause) => ports.onEnd('failed', message, cause),
-    observer: ports.observer,
-    tracer: ports.tracer,
-    onEntryApplied: ports.onEntryApplied,
-    isShortOfMemory: ports.isShortOfMemory,
-    memoryBudget: ports.memoryBudget,
-    passwords: ports.passwords,
-    authObserver: ports.authObserver,
     onRemoved: () =>
       ports.onEnd('removed', 'the member has been permanently removed from the cluster', undefined),
   })

@@ -1,20 +1,13 @@
-import type { MemoryBudget } from '../../base/scheduling/memory-budget.js'
-import type { AuthObserver } from '../../core/auth/v3-auth-state.js'
 import type { HashSeed } from '../../core/mvcc/key-index/slot-table.js'
 import type { RawNode } from '../../core/raft/raw-node.js'
-import type { Clock, Entropy, Scheduler } from '../../ports/clock.js'
+import type { Entropy } from '../../ports/clock.js'
 import type { KeyValueEngines } from '../../ports/key-value-engine.js'
-import type { Log } from '../../ports/log.js'
-import type { Passwords } from '../../ports/passwords.js'
 import type { PeerEvents, PeerNetwork } from '../../ports/peer-network.js'
-import type { RequestTracer } from '../../ports/tracing.js'
 import type { BackendOptions } from '../../store/backend/backend.js'
 import type { SnapshotFiles } from '../../store/snapshot/snapshot-files.js'
-import type { DiskSpace } from '../../store/space/disk-space.js'
-import type { Entry } from '../../wire/raftpb.js'
+import type { SharedPorts } from '../member-options.js'
 import type { MemberSettings } from '../member-settings.js'
-import type { MemberObserver } from '../observe/metrics-observer.js'
-import type { LeaderCalls, MemberWal } from '../ports.js'
+import type { MemberWal } from '../ports.js'
 import type { StageDatabase } from './engine-lifecycle.js'
 import type { StartPoint } from './start-point.js'
 
@@ -52,41 +45,20 @@ export interface CompositionSettings extends MemberSettings {
 }
 
 /** A member's I/O ports and observers. */
-export interface MemberPorts<Network extends PeerNetwork> {
+export interface MemberPorts<Network extends PeerNetwork> extends SharedPorts {
   readonly engines: KeyValueEngines
   readonly snapshotFiles: SnapshotFiles
-  /** See `MemberOptions.space`. */
-  readonly space?: DiskSpace | undefined
-  readonly clock: Clock
-  readonly scheduler: Scheduler
-  /** Runs `work` periodically until the process exits. */
-  readonly every: (intervalMs: number, work: () => void) => void
   readonly entropy: Entropy
   /** Seed of the key index. It is random for each start and affects no response. */
   readonly hashSeed: HashSeed
-  readonly log: Log
-  readonly leaderCalls: LeaderCalls
   /** Creates the peer network, which reports to `events`. */
   readonly createNetwork: (events: PeerEvents) => Network
   /** Stages snapshots from members that run etcd; without it they are rejected. */
   readonly stageDatabase?: StageDatabase
-  /** Hashes the plaintext passwords that etcd 3.4 puts into the Raft log. */
-  readonly passwords: Passwords
-  /** Whether a write of this size must be rejected because memory is low. */
-  readonly isShortOfMemory?: ((bytes: number) => boolean) | undefined
-  /** The memory that the member may hold on behalf of its clients. Default: unlimited. */
-  readonly memoryBudget?: MemoryBudget | undefined
   /** Called before this many bytes are allocated for a snapshot, and with 0 once it is saved. */
   readonly collectBeforeAllocating?: ((bytes: number) => void) | undefined
   /** The member failed, or was removed from its cluster. */
   readonly onEnd: (reason: 'failed' | 'removed', message: string, cause: unknown) => void
-  readonly observer?: MemberObserver
-  /** Undefined if tracing is disabled. */
-  readonly tracer?: RequestTracer | undefined
-  /** See `MemberOptions.onEntryApplied`. */
-  readonly onEntryApplied?: ((entry: Entry) => void) | undefined
-  /** Notified when tokens are issued or invalidated. */
-  readonly authObserver?: AuthObserver
   /** Lets the caller wrap the Raft node and the WAL, as the simulator does. */
   readonly adapt?: {
     readonly node?: (node: RawNode) => RawNode
