@@ -1,4 +1,5 @@
 // Goal: a member follows a memory limit that changes in place, also on an ancestor of its cgroup.
+// A reservation is not a limit.
 // Method: resize a real cgroup around the memory that an empty member uses.
 import { readFileSync } from 'node:fs'
 import { expect, onTestFinished, test } from 'vitest'
@@ -34,5 +35,18 @@ describeWith(['daemon'], `a limit that changes${why === undefined ? '' : ` (${wh
     group.resize(1024 * MIB)
     await until('a write is accepted', put)
     expect(group.killedCount).toBe(0)
+  })
+
+  test.skipIf(why !== undefined)('is not lowered by a reservation', async () => {
+    const group = new MemoryGroup('reserved', 1024 * MIB)
+    onTestFinished(() => group.remove())
+    const adapt = async (plan: MemberOptions) => ({ ...plan, within: group.within })
+    const cluster = await Cluster.start({ name: 'reserved', kinds: ['ours'], adapt })
+    onTestFinished(() => cluster.destroy())
+    group.reserve(32 * MIB)
+    group.resize(512 * MIB)
+    await until('the limit is read', () => cluster.logs().includes('the memory limit has changed'))
+    expect(cluster.logs()).toContain(`"limit-bytes":${512 * MIB}`)
+    await cluster.ctl(['put', 'key', 'value'])
   })
 })

@@ -1,6 +1,14 @@
 import { readFileSync } from 'node:fs'
 import { posix } from 'node:path'
 
+/**
+ * The files of a cgroup that limit its memory. Above `memory.high`, the kernel throttles the
+ * process until it stalls. A reservation (`memory.soft_limit_in_bytes`, `memory.low`, `memory.min`)
+ * is not a limit.
+ */
+const V1_LIMIT_FILES = ['memory.limit_in_bytes']
+const V2_LIMIT_FILES = ['memory.max', 'memory.high']
+
 /** The last result, which stays in force while the files cannot be read. */
 let lastLimitBytes = Number.POSITIVE_INFINITY
 
@@ -17,14 +25,12 @@ function textOf(path: string): string {
 
 /**
  * The lowest memory limit of the process's container and its ancestors, bytes; infinite if there is
- * none. Node.js reports only the process's own cgroup, but includes its soft limit. Never throws.
+ * none. Never throws. `process.constrainedMemory()` cannot replace this function: it ignores the
+ * ancestors, and takes a reservation for a limit.
  */
 export function containerLimitBytes(): number {
   try {
-    lastLimitBytes = Math.min(
-      cgroupLimitBytes(),
-      process.constrainedMemory() || Number.POSITIVE_INFINITY,
-    )
+    lastLimitBytes = cgroupLimitBytes()
   } catch {
     // No file descriptor is free.
   }
@@ -32,22 +38,24 @@ export function containerLimitBytes(): number {
 }
 
 /**
- * The lowest hard memory limit of the process's cgroup and its visible ancestors, bytes; infinite
- * if there is none. Throws if the process lacks a descriptor or the memory to read the files.
+ * The lowest memory limit of the process's cgroup and its visible ancestors, bytes; infinite if
+ * there is none. Throws if the process lacks a descriptor or the memory to read the files.
  * `root` is the directory that contains `proc` and `sys`.
  */
 export function cgroupLimitBytes(root = ''): number {
   const groups = textOf(`${root}/proc/self/cgroup`)
   const v1 = /^\d+:(?:[^:]*,)?memory(?:,[^:]*)?:(\/.*)$/m.exec(groups)?.[1]
-  const [mount, file] = v1 === undefined ? ['', 'memory.max'] : ['/memory', 'memory.limit_in_bytes']
+  const [mount, files] = v1 === undefined ? ['', V2_LIMIT_FILES] : ['/memory', V1_LIMIT_FILES]
   let group = v1 ?? /^0::(\/.*)$/m.exec(groups)?.[1]
   let limitBytes = Number.POSITIVE_INFINITY
   // The path of a group outside the process's cgroup namespace starts with `/..`.
   if (group?.startsWith('/..')) return limitBytes
   // A container may see its full path, but have only its own group, mounted at the top.
   for (; group !== undefined; group = group === '/' ? undefined : posix.dirname(group)) {
-    const bytes = Number(textOf(`${root}/sys/fs/cgroup${mount}${group}/${file}`))
-    if (bytes > 0) limitBytes = Math.min(limitBytes, bytes)
+    for (const file of files) {
+      const bytes = Number(textOf(`${root}/sys/fs/cgroup${mount}${group}/${file}`))
+      if (bytes > 0) limitBytes = Math.min(limitBytes, bytes)
+    }
   }
   return limitBytes
 }

@@ -11,14 +11,21 @@ import { join } from 'node:path'
 
 const MOUNT = '/sys/fs/cgroup'
 
-/** Where each version of cgroups has the limit, the use of swap, and the count of killed processes. */
+/** Where each version of cgroups has the limit, the reservation, swap and the count of kills. */
 const V1 = {
   root: join(MOUNT, 'memory'),
   limit: 'memory.limit_in_bytes',
+  reservation: 'memory.soft_limit_in_bytes',
   swap: 'memory.swappiness',
   events: 'memory.oom_control',
 }
-const V2 = { root: MOUNT, limit: 'memory.max', swap: 'memory.swap.max', events: 'memory.events' }
+const V2 = {
+  root: MOUNT,
+  limit: 'memory.max',
+  reservation: 'memory.low',
+  swap: 'memory.swap.max',
+  events: 'memory.events',
+}
 const FILES = existsSync(join(V1.root, V1.limit)) ? V1 : V2
 
 function problem(): string | undefined {
@@ -64,6 +71,11 @@ export class MemoryGroup {
     writeFileSync(this.#path(FILES.limit), String(limitBytes), { flag: 'r+' })
     const setBytes = Number(readFileSync(this.#path(FILES.limit), 'utf8'))
     if (setBytes !== limitBytes) throw new Error(`the limit is ${setBytes}, not ${limitBytes}`)
+  }
+
+  /** Sets a reservation, as `docker run --memory-reservation` does. The process may exceed it. */
+  reserve(bytes: number): void {
+    writeFileSync(this.#path(FILES.reservation), String(bytes), { flag: 'r+' })
   }
 
   /** The command prefix that runs a program in the group, or not at all. */
