@@ -9,6 +9,11 @@ import { SendSlots } from './send-slots.js'
 
 /** A response of this size is buffered even if other responses have used up the budget. */
 export const SMALL_RESPONSE_BYTES = 64 * 1024
+/**
+ * While the member is short of memory, all responses may take this multiple of `bytesMax`. Sorted
+ * responses could otherwise take their share of the member's budget, which exceeds the headroom.
+ */
+const SHORTAGE_FACTOR = 2
 /** Bounds on the number of chunks being read. A chunk may be one value of the maximum size. */
 const CHUNK_SLOTS_MIN = 4
 const CHUNK_SLOTS_MAX = 32
@@ -81,8 +86,9 @@ export class ResponseMemoryBudget {
     return !this.#memory.fits('output', this.#memory.bytesMax * VALUE_SLOTS_SHARE)
   }
 
-  /** Whether the member's budget is exceeded. */
+  /** Whether the member's budget is exceeded, or the smaller limit during a shortage of memory. */
   get isFull(): boolean {
+    if (this.#memory.isShortOfMemory && this.#bytes > this.bytesMax * SHORTAGE_FACTOR) return true
     return !this.#memory.fits('responses', 0)
   }
 

@@ -23,7 +23,8 @@ const PUT = { path: '/etcdserverpb.KV/Put', request: rpc.PutRequest, response: r
 const ALL = { key: Buffer.from('k'), rangeEnd: Buffer.from('l') }
 const KEYS = 2500
 
-const room = new ResponseMemoryBudget(ROOM_BYTES, new MemoryBudget(3_000_000))
+const memory = new MemoryBudget(3_000_000)
+const room = new ResponseMemoryBudget(ROOM_BYTES, memory)
 let gateway: LocalGateway
 let firstRevision = 0
 const storedValue = (at: number): string => `${at}-`.repeat((at % 400) + 1)
@@ -119,6 +120,16 @@ test('a sorted range that exceeds the memory budget is rejected with a hint', as
     message: expect.stringContaining('fewer keys'),
   })
   expect(room.isFull).toBe(false)
+})
+
+test('a member that is short of memory rejects only large sorted ranges', async () => {
+  memory.setShortOfMemory(true)
+  onTestFinished(() => memory.setShortOfMemory(false))
+  const sortFrom = (at: number) =>
+    range({ sortTarget: 'MOD', sortOrder: 'DESCEND', key: Buffer.from(keyOf(at)) })
+  await expect(sortFrom(1500)).rejects.toMatchObject({ status: STATUS.RESOURCE_EXHAUSTED })
+  expect((await sortFrom(2350)).kvs).toHaveLength(150)
+  expect((await range()).kvs).toHaveLength(KEYS)
 })
 
 test("one client's ranges start one after another while other clients wait", async () => {
