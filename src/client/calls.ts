@@ -130,7 +130,8 @@ export class Calls {
         const error = ClientError.from(thrown)
         if (error.isUnsent) sent.attempts = sentBefore
         this.#report(method.path, attempt, error)
-        // The missing user may be the one that the request names, which no login changes.
+        // The missing user may be the user that the request names. Another login cannot change
+        // that.
         if (error.code === 'USER_NOT_FOUND' && attempt > 0) throw error
         const isSafe =
           this.isTokenRejected(error.message, sinceMs, options) ||
@@ -153,7 +154,8 @@ export class Calls {
     } catch (thrown) {
       const error = ClientError.from(thrown)
       this.#report(METHODS.authenticate.path, 0, error)
-      // The attempts of the call repeat the login on the other endpoints.
+      // A learner cannot log in. The call's further attempts repeat the login on the other
+      // endpoints.
       if (error.code !== 'LEARNER_RPC_NOT_SUPPORTED' || this.endpointCount < 2) throw error
     }
   }
@@ -191,7 +193,10 @@ export class Calls {
     }
   }
 
-  /** Whether to reopen a stream that failed. Until it `isEstablished`, overload is reported. */
+  /**
+   * Whether to reopen a stream that has failed. Until the stream `isEstablished`, an overload is
+   * reported to the caller instead.
+   */
   reopensAfter(error: ClientError, isEstablished: boolean): boolean {
     const { status, message, code, isUnsent, isLogin } = error
     if (isUnsent || status === STATUS.UNAVAILABLE || status === STATUS.INTERNAL) return true
@@ -201,7 +206,7 @@ export class Calls {
 
   /**
    * Tests the token by reading `key` at each endpoint, which causes a login only if a member
-   * rejects the token. New streams wait for that. False if the client has no password.
+   * rejects the token. New streams wait for this test. Returns false if the client has no password.
    */
   maybeCheckToken(key: Uint8Array): boolean {
     if (this.#tokens === undefined) return false

@@ -56,8 +56,9 @@ async function* serializable<Response>(
 
 /**
  * The EtcdClient that programs get as `client.rpc`. It checks the arguments of every call, and its
- * responses can be passed to `JSON.stringify`. The commands and proxies need neither. It also
- * avoids members that stop responding, whereas they choose endpoints as etcd's do.
+ * responses can be passed to `JSON.stringify`. The commands and proxies need neither feature. This
+ * client also avoids members that stop responding, whereas the commands and proxies choose
+ * endpoints as etcd's do.
  */
 export class CheckedClient extends EtcdClient {
   constructor(options: ClientOptions) {

@@ -14,7 +14,10 @@ export type Recovery = 'retry' | 'login' | 'relist' | 'end'
 
 type Code = ErrorCode | 'STORE_RESET' | 'UNAVAILABLE' | 'RESOURCE_EXHAUSTED' | 'UNKNOWN'
 
-/** By `error.code`, because the status depends on the server. Other codes mean `end`. */
+/**
+ * The recovery for each `error.code`; other codes mean `end`. The gRPC status cannot be used,
+ * because it depends on the server.
+ */
 const RECOVERIES: Readonly<Record<string, Recovery>> = {
   UNAVAILABLE: 'retry',
   NO_LEADER: 'retry',

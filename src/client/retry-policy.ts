@@ -54,7 +54,8 @@ export function isSafeToRetry(
 ): boolean {
   // The other endpoints may be voters.
   if (message === errors.LEARNER_RPC_NOT_SUPPORTED.message) return serverCount > 1
-  // The server's own timeout, as without a leader. etcd and proxies may have passed a write on.
+  // This is the server's own timeout, for example while it has no leader. etcd and proxies may have
+  // forwarded a write before they timed out.
   if (status === STATUS.DEADLINE_EXCEEDED)
     return isRepeatable && !isLogin && leftMs > DEADLINE_MARGIN_MS
   return status === STATUS.UNAVAILABLE && (isUnsent || isRepeatable)

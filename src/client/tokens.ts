@@ -40,7 +40,10 @@ export class Tokens {
     return this.#fetching
   }
 
-  /** Like `current`, but logs in only after a rejection, because a login needs a quorum. */
+  /**
+   * Like `current`, but logs in again only after a server has rejected the token, because a login
+   * needs a quorum.
+   */
   latest(): Promise<string> {
     return this.#latest ?? this.current()
   }

@@ -14,13 +14,16 @@ type ContactPorts = Pick<JoinPorts, 'fetchSilences' | 'fetchMetrics' | 'sleep' |
 export const redialMs = ({ raftReadTimeoutMs }: ServerConfig): number => 2 * raftReadTimeoutMs
 
 /**
- * Asks a cluster whether it is in contact with one of its members. A request to that member cannot
- * tell: on a clone of its machine, its URLs may lead to the clone.
+ * Asks a cluster whether it is in contact with one of its members. A direct request to that member
+ * cannot tell, because on a clone of the member's machine, the member's URLs may lead to the clone.
  */
 export class MemberContact {
   readonly #config: ServerConfig
   readonly #ports: ContactPorts
-  /** Every sample of the counters so far: a client URL may lead to several members in turn. */
+  /**
+   * All samples of the byte counters so far. The last sample is not enough, because a client URL
+   * may lead to a different member each time.
+   */
   readonly #samples = new Set<string>()
 
   constructor(config: ServerConfig, ports: ContactPorts) {
@@ -28,7 +31,10 @@ export class MemberContact {
     this.#ports = ports
   }
 
-  /** True only after `redialMs`, because the connection to a lost host looks open for a while. */
+  /**
+   * Whether the other members hear from `id`. Resolves to true only after `redialMs`, because the
+   * connection to a lost host looks open for a while.
+   */
   async isInContact(id: MemberId, members: readonly ClusterMember[]): Promise<boolean> {
     const { monotonicMs, sleep } = this.#ports
     const others = members.filter((member) => member.id !== id)
@@ -50,13 +56,17 @@ export class MemberContact {
       reports.filter((report) => typeof report !== 'string'),
     )
     if (silence?.wasHeard === true && silence.silentMs === 0) return true
-    // etcd has no such report, and a firewall may admit a clone only to the client ports.
+    // Fall back to the metrics on the client ports: etcd members do not report their contacts, and
+    // a firewall may let a clone reach only the client ports.
     const isBlocked = reports.every((report) => report === 'silent')
     const rest = others.filter((_, at) => isBlocked || reports[at] === 'unable')
     return (await Promise.all(rest.map((other) => this.#hasReceived(other, id)))).includes(true)
   }
 
-  /** Whether a member's count of bytes from `id`, which includes heartbeats, has a new value. */
+  /**
+   * Whether a member's count of the bytes received from `id`, which includes heartbeats, has a new
+   * value.
+   */
   async #hasReceived({ clientUrls }: ClusterMember, id: MemberId): Promise<boolean> {
     const series = `etcd_network_peer_received_bytes_total{From="${idToHex(id)}"}`
     for (const url of clientUrls) {

@@ -36,8 +36,8 @@ export interface SegmentFiles {
   /** Reads on the calling thread. Throws if it cannot. */
   readSync(span: FileSpan): Uint8Array
   /**
-   * Reads a span to `into[at]` on the calling thread. Returns false if that fails or falls short,
-   * or if this event-loop iteration has already waited for the disk.
+   * Reads a span into `into` at offset `at`, on the calling thread. Returns false if the read fails
+   * or is short, or if this event-loop iteration has already waited for the disk.
    */
   tryRead(span: FileSpan, into: Uint8Array, at: number): boolean
   /** Whether reads have blocked this event-loop iteration for too long. Absent = never. */

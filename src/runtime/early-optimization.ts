@@ -5,8 +5,9 @@ import { isRuntimeTuningEnabled } from './tuning.js'
 type Setting = readonly [tuned: string, standard: string]
 
 /**
- * If a collection finds many requests in flight, V8 allocates their objects in the old generation
- * from then on. Each finished request then keeps its whole call alive until a full collection.
+ * Disables pretenuring. Otherwise, if a garbage collection finds many requests in flight, V8
+ * allocates their objects in the old generation from then on. Each finished request then keeps its
+ * whole call alive until a full collection.
  */
 const NO_PRETENURING: Setting = [
   '--no-allocation-site-pretenuring',
@@ -26,7 +27,10 @@ const HAS_INTERRUPT_BUDGET = Number.parseInt(process.versions.v8, 10) < 12
 
 const SETTINGS = [NO_PRETENURING, ...(HAS_INTERRUPT_BUDGET ? SMALL_BUDGET : [])]
 
-/** The flags that have been tuned: the current value of each, by its default. */
+/**
+ * The flags that have been tuned. The key is a flag's default setting, and the value is its current
+ * setting.
+ */
 const tunedFlags = new Map<string, string>()
 
 function setFlags(flags: Iterable<string>): void {

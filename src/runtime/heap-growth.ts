@@ -12,8 +12,9 @@ const GROWTH_PERCENT_MAX = 500
 /** From this utilization on, a burst counts as load before `setWorking` reports it. */
 const BURST_UTILIZATION_MIN = 0.5
 /**
- * Under a light load, V8 leaves a small heap so little headroom that it collects all of it every
- * few seconds. With a much higher value, V8's memory reducer runs instead, and pauses for longer.
+ * The heap growth under a light load. By default, V8 leaves a small heap so little headroom that it
+ * runs a full collection every few seconds. With a much higher value, V8's memory reducer runs
+ * instead, and pauses for longer.
  */
 const LIGHT_LOAD_PERCENT = 100
 const FLAG = '--heap-growing-percent'

@@ -51,7 +51,10 @@ export class ProbePacer {
   }
 }
 
-/** Other systems restart the idle time when keep-alive is enabled, and so would never probe. */
+/**
+ * Probes are paced only on Linux. Other systems restart the idle time whenever keep-alive is
+ * enabled, and so would never send a probe.
+ */
 const pacer =
   process.platform === 'linux' && Socket.prototype.setKeepAlive.length < 4
     ? new ProbePacer()

@@ -13,7 +13,10 @@ import { Writer } from './writer.js'
 
 type Schema = Pick<Codec<unknown>, 'fields'>
 
-/** A field, in one object shape for the hot loop. */
+/**
+ * What the encoder needs to know about a field. All rules have the same object shape, which keeps
+ * the hot loop fast.
+ */
 interface Rule {
   readonly tag: number
   readonly scalar: Field<unknown>['scalar']

@@ -1,4 +1,6 @@
-/** Parts are joined after this many, which frees them while they are still young. */
+/**
+ * Parts are joined after this many, so that V8 frees them while they are in the young generation.
+ */
 const PARTS_MAX = 4096
 
 /**

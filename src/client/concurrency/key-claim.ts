@@ -10,10 +10,10 @@ import { keyOf, leaveQueue, untilEvent, type WaitOptions } from './waiter-queue.
 
 /** Delay before a retry in the background. */
 const RETRY_DELAY_MS = 500
-/** How long to expect that a member which was frozen applies an abandoned request. */
+/** How long after a request was abandoned a member that was frozen may still apply it, ms. */
 const LATE_REQUEST_MS_MAX = 3_600_000
 
-/** By key: the claims in order of arrival, of which the first is granted. */
+/** The claims for each key, in order of arrival. The first claim is granted. */
 const queues = new Map<string, Set<KeyClaim>>()
 /** The keys for which `deleteOrphans` is running, each with the function that stops it. */
 const guards = new Map<string, () => void>()
@@ -44,7 +44,10 @@ export class KeyClaim {
     this.#background = { timeoutMs, signal: Lease.endOf(lease) }
   }
 
-  /** Waits for the earlier claims, or returns false if non-blocking. Call `free` in any case. */
+  /**
+   * Waits until the earlier claims are freed. If `isNonBlocking`, returns false instead of waiting.
+   * Call `free` in either case.
+   */
   async take(isNonBlocking: boolean, signal: AbortSignal): Promise<boolean> {
     const granted = new Promise<void>((resolve) => {
       this.#onGranted = resolve
@@ -52,7 +55,8 @@ export class KeyClaim {
     this.#enqueue()
     const first = this.#first
     if (first === this || first === undefined) return true
-    // A holder whose key was deleted has no reason to release before it tries again.
+    // A holder whose key was deleted may try to lock again without releasing first, so free its
+    // claim here.
     if (first.heldSince !== undefined) {
       const found = await this.#read(signal).catch(() => undefined)
       if (found !== undefined && found.createdAt !== first.heldSince) first.free()
@@ -73,8 +77,9 @@ export class KeyClaim {
   }
 
   /**
-   * Deletes the key and frees the claim. After a transient failure it rejects, but keeps trying and
-   * keeps the claim: the failed request could still delete a key that the next caller has adopted.
+   * Deletes the key and frees the claim. After a transient failure, this rejects, but keeps
+   * retrying in the background. It keeps the claim meanwhile, because the failed request could
+   * still delete a key that the next caller has adopted.
    */
   async deleteKey(createdAt: number, options: WaitOptions): Promise<void> {
     const waiter = { client: this.#client, key: this.#key, createdAt }
@@ -92,8 +97,9 @@ export class KeyClaim {
   }
 
   /**
-   * Deletes the key whenever it exists without a claim. A request to create it has failed but may
-   * be applied later, and the key would then block the lock for as long as the lease lives.
+   * Deletes the key whenever it exists without a claim. Use this after a request to create the key
+   * has failed: the request may be applied later, and the key would then block the lock for as long
+   * as the lease lives.
    */
   async deleteOrphans(): Promise<void> {
     const stopping = new AbortController()

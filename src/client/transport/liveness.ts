@@ -1,12 +1,15 @@
 import type { ClientSession } from '../../net/http2/client/session.js'
 import { monotonicMs, setTimeout } from '../../platform/timers.js'
 
-/** Time without data before a probe. A request sets the minimum, and each probe doubles it. */
+/**
+ * Bounds of the time without data after which a probe is sent, ms. A request resets that time to
+ * the minimum, and each probe doubles it.
+ */
 const QUIET_MS_MIN = 400
 const QUIET_MS_MAX = 6000
 /** A probe times out after this time plus two round trips. */
 const PROBE_TIMEOUT_MS = 1000
-/** A shorter round trip is not measured again. */
+/** A round trip that is shorter than this needs no second measurement. */
 const SLOW_ROUND_TRIP_MS = 100
 /** A silent session is replaced after this time, because TCP may take minutes to recover. */
 const SILENT_MS_MAX = 10_000
@@ -39,7 +42,10 @@ export class Liveness {
   #quietSinceMs = 0
   #quietMs = QUIET_MS_MIN
   #roundTripMs = 0
-  /** Outlasts the call, so that calls with a short timeout lead to a probe too. */
+  /**
+   * Whether a response is outstanding. It stays true after the call has ended, so that calls with a
+   * short timeout lead to a probe too.
+   */
   #expectsData = false
   #timer: NodeJS.Timeout | undefined
 
@@ -94,7 +100,7 @@ export class Liveness {
   }
 
   #onRoundTrip(ms: number): void {
-    // A second sample tells a slow link from a server that had paused.
+    // A second sample distinguishes a slow link from a server that had paused.
     if (ms > Math.max(SLOW_ROUND_TRIP_MS, 2 * this.#roundTripMs)) this.#measure()
     this.#roundTripMs = Math.ceil(ms)
   }

@@ -32,7 +32,10 @@ const compress = (message: Uint8Array): Promise<Uint8Array> =>
   })
 
 const USER_AGENT = 'etcd-client-node'
-/** Maximum attempts of a call that certainly reached no server, or that left a silent one. */
+/**
+ * Maximum attempts of a call that certainly reached no server, or that was moved away from a server
+ * that stopped responding.
+ */
 const ATTEMPTS_MAX = 5
 /** The largest `grpc-timeout` in milliseconds: it has eight digits. */
 const TIMEOUT_MS_MAX = 99_999_999
@@ -80,7 +83,8 @@ export class NetworkChannel implements ClientChannel {
     const message = isCompressed ? await compress(encoded) : encoded
     const coding = isCompressed ? { 'grpc-encoding': 'gzip' } : {}
     const deadline = deadlineOf(options)
-    // Enough to pass a frozen minority. A request that stalls every server must finish somewhere.
+    // Allow enough moves to get past a frozen minority of the servers, but no more: a request that
+    // stalls every server must be allowed to finish on one of them.
     let movesLeft =
       options.isIdempotent === true ? Math.max(1, this.#connections.all.length >> 1) : 0
     for (let attempt = 1; ; attempt += 1) {

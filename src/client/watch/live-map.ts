@@ -24,7 +24,10 @@ export interface MapChange<Value = string> {
 
 /** A loop over `changes()`. */
 interface Reader<Value> {
-  /** What the loop last saw of each key that differs now. At most the keys of both states. */
+  /**
+   * For each key that has changed, the value that the loop saw last. It has at most the keys of the
+   * old and the current contents.
+   */
   readonly seen: Map<
     string,
     { readonly text?: string | undefined; readonly value?: Value | undefined }
@@ -40,7 +43,10 @@ export class LiveMap<Value = string> implements Iterable<[string, Value]> {
   readonly #namespace: Namespace
   readonly #decode: Decoder<Value>
   readonly #values = new Map<string, Value>()
-  /** The stored form of the values. Revisions cannot be compared across a restore. */
+  /**
+   * The values as they are stored in the cluster. Changes are detected by comparing them, because
+   * revisions cannot be compared across a restore.
+   */
   readonly #texts = new Map<string, string>()
   readonly #invalid = new Map<string, string>()
   readonly #readers = new Set<Reader<Value>>()
@@ -69,7 +75,7 @@ export class LiveMap<Value = string> implements Iterable<[string, Value]> {
       }
       const map = new LiveMap(scope.namespace, decode)
       const end = (failure?: unknown): void => {
-        // A program that only reads the map would not notice.
+        // Warn, because a program that only reads the map would not notice the failure.
         if (failure !== undefined && map.#watch !== undefined)
           warn(`liveMap() no longer follows "${textOf(bounds.key)}": ${failureText(failure)}`)
         map.#failure = failure

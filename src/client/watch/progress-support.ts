@@ -30,18 +30,21 @@ export function checkProgressSupport(
     const options = { ...metadata, timeoutMs: STATUS_TIMEOUT_MS }
     const { header, version, storageVersion } = await calls.unary(METHODS.status, {}, options)
     if (header?.memberId === memberId) return hasReliableProgress(version)
-    // A load balancer may never pick that member, but no member is older than the storage version.
+    // A load balancer may never pick that member. But no member is older than the storage version,
+    // so that version can decide too.
     if (hasReliableProgress(storageVersion)) return true
     throw new Error('another member responded')
   })
-  // Early releases of etcd 3.6 report their status only to root. No unreliable version denies it.
+  // Early releases of etcd 3.6 report their status only to root. No version with unreliable
+  // progress responses denies the request, so a denial means that they are reliable.
   const isDenied = ({ message }: Error): boolean => message === errors.PERMISSION_DENIED.message
   return Promise.any(checks).catch((all: AggregateError) => all.errors.every(isDenied) || undefined)
 }
 
 /**
- * The same for a gRPC proxy. Those of etcd ignore a progress request or crash, and are recognized
- * by their lack of RangeStream. Ours may use any member, so the cluster's version counts.
+ * Like `checkProgressSupport`, for a gRPC proxy. etcd's proxies ignore a progress request or crash
+ * on it, and are recognized by their lack of RangeStream. This project's proxy may use any member,
+ * so the cluster's storage version decides.
  */
 export async function checkProxyProgressSupport(
   calls: Calls,

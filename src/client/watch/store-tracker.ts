@@ -19,7 +19,10 @@ export class StoreTracker {
   /** The highest revision that any member has reported. */
   #highest = revision(0)
   #isChecking = false
-  /** A progress response up to this revision may be older than the watch, and so not cover it. */
+  /**
+   * A progress response up to this revision may belong to a request from before the watch was
+   * created, and then says nothing about this watch.
+   */
   #staleUntil = 0
   #quietUntil = 0
 
@@ -27,14 +30,14 @@ export class StoreTracker {
     this.#options = options
   }
 
-  /** The revision up to which the watch has missed nothing, by the progress responses. */
+  /** The revision up to which the progress responses show that the watch has missed no event. */
   get quietUntil(): number {
     return this.#quietUntil
   }
 
-  /** Takes any response. May call `onReset` at once. */
+  /** Checks the header of any response. May call `onReset` synchronously. */
   observe({ header, events }: WatchResponse): void {
-    // A gRPC proxy makes up some headers, which have no cluster id.
+    // A gRPC proxy creates some headers itself, and these have no cluster id.
     if (header === undefined || header.clusterId === 0n) return
     this.#clusterId ||= header.clusterId
     if (header.clusterId !== this.#clusterId) this.#options.onReset()
@@ -42,7 +45,10 @@ export class StoreTracker {
     else if (events.length === 0) void this.#check()
   }
 
-  /** In etcd, a create response can overtake the responses to earlier progress requests. */
+  /**
+   * Handles the create response. In etcd, it can overtake the responses to earlier progress
+   * requests.
+   */
   onCreated({ header }: WatchResponse, followsProgressRequest: boolean): void {
     this.#staleUntil = followsProgressRequest ? (header?.revision ?? 0) : 0
   }
@@ -57,7 +63,9 @@ export class StoreTracker {
     this.#stopping.abort()
   }
 
-  /** Tells a store that went back from a member that lags. */
+  /**
+   * Finds out whether a lower revision means that the store was reset, or only that a member lags.
+   */
   async #check(): Promise<void> {
     if (this.#isChecking) return
     this.#isChecking = true

@@ -32,7 +32,9 @@ export class WatchGroup {
   /** Watchers that wait for the next stream. */
   readonly #waiting = new Set<Watcher>()
   readonly #checks = new Map<Revision, Promise<boolean | undefined>>()
-  /** When a watcher was denied, while it is being retried with a checked token. */
+  /**
+   * For each watcher that is being retried with a checked token, the time at which it was denied.
+   */
   readonly #deniedMs = new WeakMap<Watcher, number>()
   #reopening: NodeJS.Timeout | undefined
   #backoffMs = BACKOFF_MS_MIN
@@ -131,7 +133,8 @@ export class WatchGroup {
     }
     if (!watcher.tracksStore) return false
     if (isDenied) {
-      // The denial may be real, so one attempt on a new stream leaves the other watches alone.
+      // The denial may be real, so retry only this watcher, once, on a new stream. The other
+      // watches are not disturbed.
       if (this.#deniedMs.has(watcher) || !this.#calls.maybeCheckToken(watcher.wanted.key))
         return false
       this.#deniedMs.set(watcher, monotonicMs())
@@ -178,7 +181,7 @@ export class WatchGroup {
   /** A watch was established, which resets the backoff. */
   onWatching(watcher: Watcher): void {
     this.#backoffMs = BACKOFF_MS_MIN
-    // If the retry has helped, the older streams have an invalid token.
+    // If the retry after a denial has succeeded, the older streams have an invalid token.
     const deniedMs = this.#deniedMs.get(watcher) ?? 0
     this.#deniedMs.delete(watcher)
     for (const stream of this.#streams) if (stream.openedMs < deniedMs) stream.end()

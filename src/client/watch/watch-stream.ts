@@ -120,7 +120,7 @@ export class WatchStream {
   async #pollProgress(): Promise<void> {
     if (this.#watching.size === 0) return
     this.#pollCount += 1
-    // A check that has no result is repeated with an exponential backoff.
+    // A check of progress support that has no result is repeated with an exponential backoff.
     if (Number.isInteger(Math.log2(this.#pollCount)))
       this.#supportsProgress ??= this.#acceptsClientIds
         ? await this.#options.checkProgressSupport(this.#memberId)
@@ -195,7 +195,8 @@ export class WatchStream {
         if (this.#options.maybeRetry(watcher, response)) return
         this.#watching.delete(watchId)
         this.#watchIds.delete(watcher)
-        // A server keeps a compacted watch, and ignores progress requests until it is cancelled.
+        // A server keeps a watch that failed with a compaction, and ignores progress requests until
+        // the client cancels that watch.
         if (response.compactRevision > 0) this.#cancel(watchId)
       }
       watcher.onResponse(response)

@@ -225,7 +225,10 @@ export class Watch implements AsyncIterable<WatchResponse>, Watcher {
     else if (this.#accepts(response)) this.#tracker.onProgress(response)
   }
 
-  /** False if the response shows a reset, or a compaction that has removed none of our events. */
+  /**
+   * Whether to deliver the response. False if it shows that the store was reset, or reports a
+   * compaction that has removed none of this watch's events. In the latter case the watch restarts.
+   */
   #accepts(response: WatchResponse): boolean {
     if (this.#tracker === undefined) return true
     this.#tracker.observe(response)

@@ -4,13 +4,14 @@ import type { Environment } from './environment.js'
 import { type Notice, notice } from './notice.js'
 import type { Settings } from './settings.js'
 
-/** These take effect before the file is read. */
+/** These flags take effect before the configuration file is read. */
 const EARLY_FLAGS: ReadonlySet<string> = new Set(['config-file', 'runtime-tuning'])
 
 /**
  * A warning that lists the flags and variables that the configuration file makes ineffective, each
- * with its key. Error messages and `doctor` recommend flags, so an operator may well add one. Units
- * and images set defaults in variables, so a variable that the file overrides is not listed.
+ * with its key in that file. Error messages and `doctor` recommend flags, so an operator may well
+ * add one. systemd units and images set defaults in variables, so a variable is not listed if the
+ * file sets the same setting.
  */
 export function ignoredSourceNotices(
   file: Settings,

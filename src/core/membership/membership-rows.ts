@@ -15,7 +15,7 @@ import type { MembershipRowSource, MembershipRows } from './sinks.js'
 
 const VERSION_KEY = 'clusterVersion'
 const DOWNGRADE_KEY = 'downgrade'
-/** Where a file for etcd has the record of a downgrade to 3.4. etcd ignores this key. */
+/** The key under which a database file for etcd records a downgrade to 3.4. etcd ignores it. */
 const HIDDEN_DOWNGRADE_KEY = 'downgrade34'
 /** The key in bucket `meta` that holds the etcd version of the storage format. */
 export const STORAGE_VERSION_KEY = 'storageVersion'
@@ -72,13 +72,16 @@ export function isDowngradeTo34({ key, value }: Row): boolean {
   return info?.isEnabled === true && !takesV3Entries(parseVersion(info.targetVersion))
 }
 
-/** Whether a key of bucket cluster is that of the record which `hideDowngrade` has moved. */
+/**
+ * Whether a key of bucket `cluster` is the hidden key, to which `hideDowngrade` moves the record.
+ */
 export const isHiddenDowngrade = (key: Uint8Array): boolean => toText(key) === HIDDEN_DOWNGRADE_KEY
 
 /**
- * The rows of bucket cluster for a file of etcd, with a downgrade to 3.4 under the hidden key. etcd
- * 3.4 never completes a downgrade, and 3.5 does not start while it is recorded. The record must
- * survive: a member that returns without it would raise the cluster version whenever it leads.
+ * The rows of bucket `cluster` for a database file for etcd, with the record of a downgrade to 3.4
+ * moved to the hidden key. etcd 3.4 never completes a downgrade, and 3.5 does not start while one
+ * is recorded. The record must survive, because a member that is migrated back without it would
+ * raise the cluster version whenever it leads.
  */
 export function hideDowngrade(rows: readonly Row[]): readonly Row[] {
   const record = rows.find(isDowngradeTo34)

@@ -102,10 +102,14 @@ export interface RaftConfig {
   readonly disableConfChangeValidation?: boolean
   /** If false, the member votes and appends, but never starts an election. Default true. */
   readonly campaigns?: boolean
-  /** A follower that rejects a new leader's probe asks for an entry that it has. Default false. */
+  /**
+   * Whether a follower that rejects a new leader's probe asks for an entry that it already has, in
+   * order to detect a diverged log. Default false.
+   */
   readonly requestsOverlap?: boolean
   /**
-   * Until its log has caught up with this, the member does not campaign, and restricts its vote.
+   * An acknowledged entry that the member has lost. Until its log has caught up, the member does
+   * not campaign, and votes only for candidates that have the lost entries.
    */
   readonly rollback?: Rollback | undefined
   /** A leader steps down when it applies its own removal or demotion. Default false. */

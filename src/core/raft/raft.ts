@@ -214,8 +214,9 @@ export class Raft {
   }
 
   /**
-   * The configured rollback, until the log has an entry of a later term. Reaching the reported
-   * entry is not enough, because the member may have acknowledged further ones.
+   * The configured rollback; undefined once the log has an entry of a later term. Reaching the
+   * entry that the leader reported is not enough, because the member may have acknowledged later
+   * entries too.
    */
   pendingRollback(): Rollback | undefined {
     const { rollback } = this.config

@@ -1,5 +1,6 @@
 /**
- * Raft assumes that storage never goes back in time. These rules are for a restore of old files.
+ * Raft assumes that storage never loses what it has acknowledged. Restoring old files breaks that
+ * assumption, and these rules limit the damage.
  */
 import { type LogIndex, logIndex, type MemberId, nextIndex } from '../../base/ids.js'
 import type { Entry } from '../../wire/raftpb.js'
@@ -18,7 +19,8 @@ export const isAfter = (one: LogPosition, other: LogPosition): boolean =>
 
 /**
  * Whether a candidate has every committed entry that the voter has forgotten. The voter may have
- * acknowledged more than was reported, so only that leader's log and those of later terms qualify.
+ * acknowledged more entries than the leader reported, so only that leader's log, and logs that end
+ * in a later term, qualify.
  */
 export const hasForgottenEntries = (
   { from, logTerm: term, index }: RaftMessage,
@@ -31,12 +33,16 @@ function entryAt(log: RaftLog, index: LogIndex): Entry | undefined {
   return found === 'compacted' ? undefined : found[0]
 }
 
-/** Compares two entries with one index and term. Restored members can use a term twice. */
+/**
+ * Whether two entries with the same index and term differ. That can happen, because restored
+ * members can use a term twice.
+ */
 export type AreDifferent = (own: Entry, sent: Entry, append: RaftMessage) => boolean
 
 /**
- * The first entry of a current leader's MsgApp that cannot belong to this log's history. Linear in
- * the entries that the log has already, of which there are usually none.
+ * The index of the first entry in a current leader's MsgApp that cannot belong to this log's
+ * history. The cost is linear in the number of sent entries that the log already has, which is
+ * usually zero.
  */
 export function findDivergence(
   log: RaftLog,
@@ -56,10 +62,15 @@ export function findDivergence(
   return undefined
 }
 
-/** How far a hint is lowered to pass the empty entries of elections. */
+/**
+ * The maximum number of entries by which a hint is lowered, to skip the empty entries of elections.
+ */
 const OVERLAP_MAX = 8
 
-/** Lowers a rejection's hint, so that the leader resends one request for `findDivergence`. */
+/**
+ * Lowers the hint in a rejection, so that the leader resends one entry with a client's request,
+ * which `findDivergence` can compare.
+ */
 export function withOverlap(log: RaftLog, hint: LogPosition): LogPosition {
   const first = Math.max(log.firstIndex(), hint.index - OVERLAP_MAX + 1)
   for (let at: number = hint.index; at >= first; at--) {

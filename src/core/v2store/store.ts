@@ -101,13 +101,17 @@ export class V2Store {
     return this.#tree.bytes
   }
 
-  /** The length of the keys and values that the event history has recorded. Cost: its events. */
+  /**
+   * The total length of the keys and values in the event history. The cost is linear in the number
+   * of events.
+   */
   historyBytes(): number {
     let bytes = 0
     for (const event of this.#hub.history.state().events) {
       if (event === undefined) continue
       const { node, prevNode } = event
-      // A previous value is usually shared with an earlier event, and a refreshed one always is.
+      // A previous value usually shares its string with an earlier event, and a refreshed value
+      // always does.
       const valueBytes = Math.max(node.value?.length ?? 0, prevNode?.value?.length ?? 0)
       bytes += node.key.length + (event.refresh ? 0 : valueBytes)
     }

@@ -3,8 +3,9 @@ import type { RequestId } from '../../base/ids.js'
 import type { PendingProposals, Proposal } from '../raft/pending-proposals.js'
 
 /**
- * Keeps one range deletion in flight while memory is short, so that the garbage of each can be
- * collected before the next is applied. It is the fence of the others in the `ProposalQueue`.
+ * Keeps only one range deletion in flight while memory is short, so that the garbage of each
+ * deletion can be collected before the next is applied. The other deletions wait in the
+ * `ProposalQueue`, with the deletion in flight as their fence.
  */
 export class SerialDeletions {
   readonly #proposals: Pick<PendingProposals, 'has'>
@@ -14,7 +15,10 @@ export class SerialDeletions {
     this.#proposals = proposals
   }
 
-  /** The deletion that `proposal` must wait for. If there is none, later ones wait for it. */
+  /**
+   * The id of the deletion that `proposal` must wait for. If no deletion is in flight, `proposal`
+   * becomes the one that later deletions wait for, and the result is undefined.
+   */
   fenceOf({ id, isSerialized }: Proposal): RequestId | undefined {
     if (isSerialized !== true) return undefined
     this.#currentId ??= id
@@ -23,7 +27,10 @@ export class SerialDeletions {
     return this.#currentId
   }
 
-  /** Removes the fence if its deletion has ended or `mayBeLost`, and returns its id. */
+  /**
+   * Removes the fence if the deletion in flight has finished, or if it `mayBeLost`. Returns the id
+   * of the removed fence.
+   */
   lift(mayBeLost: boolean): RequestId | undefined {
     const id = this.#currentId
     if (id === undefined || (!mayBeLost && this.#proposals.has(id))) return undefined

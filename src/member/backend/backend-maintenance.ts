@@ -51,7 +51,8 @@ export class BackendMaintenance {
     })
     every(SCRUB_CHUNK_INTERVAL_MS, () => {
       if (runState.isStopped || exchange.isReplacing) return
-      // A compaction fills batches without applying entries.
+      // A compaction adds changes to the backend's batch although no entry is applied, so a flush
+      // can become due here.
       if (current.state.backend.isFlushDue) this.#flush()
       this.#maybeScrub()
     })

@@ -10,9 +10,12 @@ import type { SnapshotExchange } from '../snapshot/snapshot-exchange.js'
 const IDLE_READER_MS = 1000
 /** A compaction waits at most this long for clients that read slowly, ms. */
 const SLOW_READER_MS = 30_000
-/** To keep up with writes, a batch grows by this many rows for each row written since the last. */
+/**
+ * To keep up with writes, a compaction batch grows by this many rows for each row that was written
+ * since the previous batch.
+ */
 const ROWS_PER_WRITTEN_ROW = 4
-/** Such a batch has at most this multiple of `compactionBatchLimit`. */
+/** A batch that has grown in this way is at most this multiple of `compactionBatchLimit`. */
 const BATCH_GROWTH_MAX = 16
 
 interface Waiter {
@@ -37,7 +40,7 @@ export class Compactor {
   #startedMs: number | undefined
   /** While the compaction waits: since when, and when the readers were last checked. */
   #blocked: { readonly sinceMs: number; checkedMs: number } | undefined
-  /** The rows written since startup, when the next batch was scheduled. */
+  /** The number of rows written since startup, as of the time when the next batch was scheduled. */
   #writtenRowCount = 0
   #isScheduled = false
   #isStopped = false
@@ -91,7 +94,7 @@ export class Compactor {
   #batchRows(store: MvccStore): number {
     const { compactionBatchLimit: limit, compactionKeepsUp } = this.#options.settings
     if (!compactionKeepsUp) return limit
-    // The count starts again in a store that a snapshot has replaced.
+    // The count restarts from 0 when a snapshot replaces the MVCC store.
     const writtenRows = Math.max(0, writtenRowCount(store) - this.#writtenRowCount)
     return Math.min(limit + writtenRows * ROWS_PER_WRITTEN_ROW, limit * BATCH_GROWTH_MAX)
   }

@@ -26,8 +26,9 @@ export function fetchPeerVersions(
 }
 
 /**
- * Whether a member is known to run an etcd that an entry for v2 keys would crash. The cluster
- * version is only a lower bound: an older member keeps it down, and a restored etcd proposes none.
+ * Whether any member is known to run a version of etcd that crashes on an entry for v2 keys. The
+ * cluster version is only a lower bound for that version: an older member keeps the cluster version
+ * low, and a restored etcd member does not propose one.
  */
 export function hasEtcdWithoutV2(membership: Membership, network: PeerNetwork): boolean {
   return membership.members().some(({ id }) => {

@@ -13,7 +13,10 @@ const STABLE_TIMEOUTS = 30
 /** Each failure of a voter multiplies that time by this factor. */
 const BACKOFF_FACTOR = 4
 const FAILURES_MAX = 4
-/** A leader that loses leadership to a fault within this many election timeouts has failed. */
+/**
+ * If a leader loses leadership to a fault within this many election timeouts, its term as leader
+ * counts as a failure.
+ */
 const PROVEN_TIMEOUTS = 3600
 
 /** The voter that should lead instead of this leader, and why it does not yet. */
@@ -97,7 +100,8 @@ export class PreferredLeader {
     for (const id of preferred) {
       if ((progress.get(id)?.match ?? 0) < this.#committed) this.#laggedMs.set(id, nowMs)
     }
-    // One check is not enough: members notice at different times that a voter stops or starts.
+    // A voter must be partitioned at two consecutive checks, because members notice at different
+    // times that another voter has stopped or started.
     const partitioned = preferred.filter((id) => priorities.isPartitioned(id))
     for (const id of partitioned) if (this.#partitioned.includes(id)) this.#laggedMs.set(id, nowMs)
     this.#partitioned = partitioned

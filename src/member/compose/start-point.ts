@@ -29,7 +29,7 @@ export interface StartPoint {
    * only in `storage` until all startup checks have passed.
    */
   readonly forcedAfter?: LogIndex
-  /** What a leader has found missing from this WAL. */
+  /** The acknowledged entry that a leader has found missing from this member's WAL, if any. */
   readonly rollback?: Rollback | undefined
   /**
    * The name expected in the certificates of peers discovered by DNS; by default, the dialled host.

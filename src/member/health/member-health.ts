@@ -92,8 +92,9 @@ export class MemberHealth {
   }
 
   /**
-   * Whether the disk has stayed full, and the others have continued without this member.
-   * Until their next write, its data is current, and etcd would not have exited either.
+   * Whether this follower should reject calls: its disk has stayed full, and the other members have
+   * committed entries without it. Until they do, its data is current, and etcd would not have
+   * exited either.
    */
   get shouldReject(): boolean {
     const { loop, settings, space } = this.#options

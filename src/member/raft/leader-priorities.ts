@@ -19,9 +19,12 @@ interface Report {
   readonly priority: number
   readonly timeoutUnits: number
   readonly heardMs: number
-  /** Since when it has responded without a gap and was fit to lead; undefined if it is not. */
+  /**
+   * Since when the peer has responded without a gap and been fit to lead; undefined if it is not
+   * fit.
+   */
   readonly fitSinceMs: number | undefined
-  /** The voters that it does not reach, as a bit mask. */
+  /** The voters that the peer cannot reach, as a bit mask; see `#maskOf`. */
   readonly unreached: bigint
 }
 
@@ -162,7 +165,8 @@ export class LeaderPriorities {
   onMessage({ type, from, term, index, logTerm, commit, context, vote }: Message): void {
     if (type === 'MsgTimeoutNow' && index === TRANSFER_CAUSE.operator && term >= this.#hold.term)
       this.#beginHold(from, term + 1)
-    // Only the successor learns of a fault, and it is the member that would hand leadership back.
+    // Only the successor is told whether the leader had a fault. That is enough, because the
+    // successor is the member that would hand leadership back.
     if (type === 'MsgTimeoutNow' && index !== TRANSFER_CAUSE.fault) this.#plannedTerm = term + 1
     if (type === 'MsgVote' && isCampaignTransfer(context)) this.#plannedTerm = term
     if (type !== 'MsgHeartbeat' && type !== 'MsgHeartbeatResp') return
@@ -193,7 +197,7 @@ export class LeaderPriorities {
     })
   }
 
-  /** Bit N stands for the voter that has N voters with a lower id. */
+  /** A bit mask of the voters for which `isSet` is true. Bit N is the Nth voter in order of ids. */
   #maskOf(isSet: (voter: MemberId) => boolean): bigint {
     const { voters } = this.#options.current.confState
     let mask = 0n

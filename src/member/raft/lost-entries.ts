@@ -41,11 +41,13 @@ export function areDifferent(one: Entry, other: Entry): boolean {
   return ids[0] !== ids[1] && !ids.includes(0n)
 }
 
-/** Each member writes the entries of a bootstrap or a restore by itself, in this term. */
+/** The term of the entries of a bootstrap or a restore, which each member writes by itself. */
 const BOOTSTRAP_TERM = 1
 
 /**
- * A leader that is restored with its memory repeats its request ids, so its own bytes must match.
+ * Whether two entries with the same index and term differ. A leader that is restored from a VM
+ * snapshot with its memory repeats its request ids, so entries of the leader's current term are
+ * compared byte for byte.
  */
 const contradicts: AreDifferent = (own, sent, { term }) =>
   sent.term === term

@@ -3,8 +3,9 @@ import type { StoreEvents } from '../../core/mvcc/store-event.js'
 import type { Watcher, WatcherStream } from './watcher.js'
 
 /**
- * The synced watchers whose range has a key that these events change. It takes binary searches for
- * each watcher, because a lookup for each key would cost watchers times keys.
+ * The synced watchers whose range contains a key that these events change. Each watcher is tested
+ * with binary searches in the sorted keys, because looking up the watchers of each key would cost
+ * the number of watchers times the number of keys.
  */
 export function affectedWatchers(events: StoreEvents, streams: Iterable<WatcherStream>): Watcher[] {
   const singleKeys: string[] = []

@@ -6,7 +6,10 @@ import type { EventField, SharedEvent } from './shared-event.js'
 import { BATCH_EVENTS_MAX, EVENT_OBJECT_BYTES, EVENT_OVERHEAD_BYTES } from './watch-limits.js'
 import type { Watcher } from './watcher.js'
 
-/** With more groups, the rest of a revision that overfills the batch is listed only once. */
+/**
+ * If a batch has more groups than this, the remaining events of a revision that overfills it are
+ * stored once, in the batch's `tail`, instead of once for each group.
+ */
 const FEW_GROUPS = 8
 /** A revision of this size fills a stream's send queue by itself. */
 const LARGE_REVISION_BYTES = 256 * 1024
@@ -32,7 +35,10 @@ class CatchUpGroup {
 interface CatchUpBatchOptions {
   /** Maximum number of distinct revisions in one response. */
   readonly revisionsMax: number
-  /** Maximum size of the events, each counted once with its objects. A revision may exceed it. */
+  /**
+   * Maximum size of the batch's events, in bytes. Each event counts once, including its objects. A
+   * single revision may exceed this size.
+   */
   readonly bytesMax: number
   readonly revisionBytesMax: number
   readonly fieldOf: (shared: SharedEvent, wantsPrevious: boolean) => EventField
@@ -56,7 +62,10 @@ export class CatchUpBatch {
   readonly isZeroCopy: boolean
   /** Maximum memory of one revision's events; see `isOversized`. */
   revisionBytesMax: number
-  /** Whether the events' objects count too, because they must fit into the headroom. */
+  /**
+   * Whether the events' heap objects count toward `revisionBytesMax`. They do while the member is
+   * short of memory, because they must then fit into the headroom.
+   */
   isShortOfMemory = false
   hasLargeRevision = false
   #hasFullGroup = false
@@ -118,12 +127,15 @@ export class CatchUpBatch {
     return this.#lastRevision !== 0 && this.#lastRevision >= this.#nextRevision
   }
 
-  /** Whether the batch has ended within a revision that does not fit. It must not be sent then. */
+  /**
+   * Whether the batch has ended within a revision that exceeds `revisionBytesMax`. Such a batch
+   * must not be sent.
+   */
   get isOversized(): boolean {
     return this.#revisionMemory + this.objectBytesOf(this.#revisionEvents) > this.revisionBytesMax
   }
 
-  /** What this many events count in addition to `memoryOf`. */
+  /** The memory of the heap objects of this many events, which counts in addition to `memoryOf`. */
   objectBytesOf(eventCount: number): number {
     return this.isShortOfMemory ? eventCount * EVENT_OBJECT_BYTES : 0
   }
@@ -174,7 +186,10 @@ export class CatchUpBatch {
     return shared.lacksPrevious && this.#previousInterests.matches(shared.event.key)
   }
 
-  /** All events of the group. Build one such list at a time: together they may not fit. */
+  /**
+   * All events of the group, including those in the batch's tail. Build only one such list at a
+   * time, because the lists of all groups together may not fit into memory.
+   */
   fieldsOf(group: CatchUpGroup): readonly EventField[] {
     const revision = this.#lastRevision
     if (group.nextRevision !== 0 || revision < group.from) return group.fields

@@ -30,7 +30,10 @@ import type { WatcherSets } from './watcher-sets.js'
 
 /** Events whose previous key-values share one asynchronous read. */
 const PREVIOUS_CHUNK_EVENTS = 1000
-/** With more watchers per stream, a batch is only as large as one stream's queue. */
+/**
+ * If a batch has more watchers per stream than this, its size is limited to the send queue of one
+ * stream.
+ */
 const CROWDED_WATCHERS = 16
 const OVERSIZED =
   'etcdserver: the events of one revision do not fit into the memory budget; ' +
@@ -74,7 +77,10 @@ export class CatchUp {
   readonly #order = new CatchUpOrder()
   /** The watchers of the read in flight. */
   #reading: ReadonlySet<Watcher> | undefined
-  /** The batches that are being sent, one step in each pass. No other batch begins meanwhile. */
+  /**
+   * The batches that are being sent. Each advances by one step per pass, and no other batch begins
+   * meanwhile.
+   */
   #sending: Iterator<void>[] = []
   /** A batch with a large revision, kept for watchers that wait for their stream or for memory. */
   #kept: CatchUpBatch | undefined
@@ -118,7 +124,10 @@ export class CatchUp {
     this.#kept = undefined
   }
 
-  /** Frees the kept batch once no watcher can need it. No further pass may follow. */
+  /**
+   * Frees the kept batch once no watcher can need it. This cannot wait for the next pass, because
+   * there may be none.
+   */
   onWatcherRemoved(): void {
     if (this.#watchers.unsyncedCount === 0) this.#kept = undefined
   }
@@ -154,7 +163,8 @@ export class CatchUp {
     if (far.length === 0) return
     const limits = { span: this.#revisionsMax, countMax: countMax * PASSES_PER_READ_MAX }
     const chosen = this.#order.choose(far, limits)
-    // This batch may replace the kept one, so it also serves the watchers that wait for that one.
+    // The new batch may replace the kept batch, so it also serves the watchers that are waiting for
+    // the kept batch.
     const from = lowestRevision(chosen)
     const waiting = unservedOf(this.#kept).filter(
       ({ nextRevision }) => nextRevision >= from && nextRevision < from + limits.span,
@@ -259,7 +269,7 @@ export class CatchUp {
       this.#take(batch, recent.since(from), this.#revisionNow() + 1, () => this.#endRead(batch))
       return
     }
-    // Setting up a batch costs about one read for each pass of watchers.
+    // Setting up a new batch costs about as much as one read for each pass that its watchers need.
     const isWorthContinuing = readCount * watchersPerPass() < (this.#reading?.size ?? 0)
     // If the unsynced watchers have closed meanwhile, there may be no events after those read.
     const mayContinue =
@@ -332,7 +342,10 @@ export class CatchUp {
     if (steps.next().done === false) this.#sending.push(steps)
   }
 
-  /** Cancels the watchers that need most of an oversized batch, or else reads for half of them. */
+  /**
+   * Handles an oversized batch. Cancels the watchers whose own events take more than half of the
+   * limit. If none is cancelled, repeats the read for half of the batch's watchers.
+   */
   *#shrink(batch: CatchUpBatch): Generator<void> {
     const { length: countBefore } = unservedOf(batch)
     let revision = 0
@@ -343,11 +356,12 @@ export class CatchUp {
         .reduce((sum, { length }) => sum + batch.memoryOf(length) + batch.objectBytesOf(1), 0)
       if (2 * bytes <= batch.revisionBytesMax) continue
       for (const watcher of group.watchers) {
-        // The events may fit once no other watcher needs a copy.
+        // This watcher's events may fit in a later batch whose streams all send without a copy.
         if (watcher.stream.isZeroCopy && !batch.isZeroCopy) continue
         if (!isWaitingAt(watcher, group.from)) continue
         this.#budget.recordRejection('output')
-        // Most clients ignore the reason. After a compaction, their applications list again.
+        // The cancellation also reports a compaction. Most clients ignore the reason, but their
+        // applications list the keys again after a compaction.
         revision = group.lastRevision
         watcher.stream.cancelWithReason(watcher, OVERSIZED, revision + 1)
       }
@@ -404,7 +418,7 @@ export class CatchUp {
           const revision = Math.max(this.#revisionNow(), batch.nextRevision - 1)
           this.#delivery.sendMany(watcher, content, revision)
           bytes += content.bytes
-          // Unlike a live response, this one can end before the revision in its header.
+          // Unlike a live response, a catch-up response can end before the revision in its header.
           watcher.sentRevision = group.lastRevision
         }
         this.#advance(watcher, batch.nextOf(group))
@@ -423,7 +437,7 @@ export class CatchUp {
 const isWaitingAt = ({ state, nextRevision }: Watcher, revision: number): boolean =>
   nextRevision === revision && (state === 'behind' || state === 'parked')
 
-/** The watchers of a batch that have not moved since it began. */
+/** The watchers of a batch that are still at the revision at which the batch began. */
 const unservedOf = (batch: CatchUpBatch | undefined): Watcher[] =>
   [...(batch?.groups ?? [])].flatMap(({ watchers, from }) =>
     watchers.filter((watcher) => isWaitingAt(watcher, from)),

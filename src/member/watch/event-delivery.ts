@@ -19,7 +19,10 @@ const JOINED_MEAN_BYTES_MAX = 4096
 /** Parts of a smaller mean size are always concatenated: queuing them costs more than a copy. */
 const QUEUED_MEAN_BYTES_MIN = 256
 
-/** The longest merged part that starts with each event. Responses that overlap share it. */
+/**
+ * For each event, the longest merged part that starts with it. Responses with overlapping events
+ * share that part.
+ */
 const mergedParts = new WeakMap<Uint8Array, Uint8Array>()
 
 /** Encoded events: as single `fields` for fragmenting, and as fewer `parts` for sending. */
@@ -27,7 +30,10 @@ export interface EventContent {
   readonly fields: readonly EventField[]
   readonly parts: readonly Uint8Array[]
   readonly bytes: number
-  /** Its fragments, by their size limit, which depends on the length of a watcher's header. */
+  /**
+   * The content split into fragments, for each fragment size limit. That limit depends on the
+   * length of a watcher's response header.
+   */
   fragments?: Map<number, readonly EventContent[]>
 }
 

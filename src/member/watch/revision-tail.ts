@@ -3,10 +3,10 @@ import type { StoreEvent } from '../../core/mvcc/store-event.js'
 import type { EventField } from './shared-event.js'
 import type { Watcher } from './watcher.js'
 
-/** `previous` has prev_kv if any watcher of the key wants it. */
+/** An event in two encodings. `previous` includes prev_kv if any watcher of the key wants it. */
 type TailEvent = Readonly<{ type: StoreEvent['type']; plain: EventField; previous: EventField }>
 
-/** The last events of a large revision, listed once instead of once for each watcher. */
+/** The last events of a large revision, stored once instead of once for each watcher. */
 export class RevisionTail {
   readonly #keys: string[] = []
   readonly #events: TailEvent[] = []
@@ -18,7 +18,10 @@ export class RevisionTail {
     this.#events.push(event)
   }
 
-  /** How many events `fieldsFor` may visit in vain. The keys of one deletion are sorted. */
+  /**
+   * The number of events that `fieldsFor` may scan without a match. It is 0 if the keys are sorted,
+   * as the keys of one deletion are.
+   */
   get scannedCount(): number {
     return this.#isSorted ? 0 : this.#keys.length
   }

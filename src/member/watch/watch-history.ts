@@ -4,7 +4,7 @@ import type { PreviousDone } from '../../core/mvcc/previous-values.js'
 import type { CompactionHold } from '../../core/mvcc/range/compaction-hold.js'
 import type { StoreEvent } from '../../core/mvcc/store-event.js'
 
-/** Keeps events readable after their compaction. */
+/** A hold that keeps events readable after they have been compacted. */
 export type EventHold = Pick<CompactionHold, 'isReadable' | 'onClientProgress' | 'release'>
 
 /** The part of `MvccStore` that watches need. */

@@ -100,7 +100,10 @@ export class WatchHub {
   /** The watchers that match the transaction in `notify`, in order. */
   readonly #touched: Watcher[] = []
   #current: SharedEvent | undefined = undefined
-  /** What that transaction may still take before its watchers are left to the catch-up. */
+  /**
+   * The remaining budget of the transaction in `notify`. Once it is used up, the transaction's
+   * watchers become unsynced, and receive its events when they catch up.
+   */
   #matchesLeft = 0
   #previousBytesLeft = 0
   readonly #touch = (watcher: Watcher): void => {

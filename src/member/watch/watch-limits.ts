@@ -2,15 +2,24 @@
 
 /** Watchers served by one catch-up pass. */
 export const WATCHERS_PER_PASS_MAX = 512
-/** The watchers of this many passes share a read of the MVCC store. */
+/** One read of the MVCC store serves at most as many watchers as this many passes do. */
 export const PASSES_PER_READ_MAX = 16
-/** References to events that all responses of a catch-up batch, or of a live revision, collect. */
+/**
+ * Maximum number of references to events in all responses of one catch-up batch, or of one live
+ * revision.
+ */
 export const BATCH_EVENTS_MAX = 512_000
 /** Bytes of responses after which a catch-up pass ends. */
 export const PASS_BYTES_MAX = 8 * 1024 * 1024
-/** Bytes of responses while a revision is applied. Its remaining watchers catch up on it. */
+/**
+ * Maximum bytes of responses that are sent while one revision is applied. The revision's remaining
+ * watchers become unsynced, and receive it when they catch up.
+ */
 export const LIVE_BYTES_MAX = 64 * 1024 * 1024
-/** A larger response with several events waits while output has exhausted the memory budget. */
+/**
+ * While unsent responses have exhausted the memory budget, a response with several events waits if
+ * it is larger than this.
+ */
 export const EXHAUSTED_BYTES_MAX = 16 * 1024
 /** Watchers whose permissions one pass rechecks after a role has changed. */
 export const RECHECKS_PER_PASS_MAX = 512
@@ -18,7 +27,10 @@ export const RECHECKS_PER_PASS_MAX = 512
 export const REVISIONS_PER_RESPONSE_MAX = 1_000
 /** An allowance for the objects and the garbage of one event. */
 export const EVENT_OVERHEAD_BYTES = 512
-/** What one event keeps on the heap however small it is: its view, and its slots in lists. */
+/**
+ * The heap memory of one event, however small the event is: its buffer view, and its slots in
+ * lists.
+ */
 export const EVENT_OBJECT_BYTES = 200
 /**
  * Bytes of events in one catch-up response, with their objects. A single revision may exceed this,
@@ -32,11 +44,17 @@ export const WAITING_BYTES_MAX = 256 * 1024 * 1024
 export const CATCH_UP_BYTES_MAX = 1024 * 1024
 /** Events in one read of the MVCC store. A larger revision is read in parts. */
 export const CATCH_UP_EVENTS_MAX = 5_000
-/** Reads of the MVCC store for one response. It gets fewer while other watchers wait. */
+/**
+ * Maximum reads of the MVCC store for one response. A response gets fewer reads while other
+ * watchers are waiting.
+ */
 export const READS_PER_RESPONSE_MAX = 100
 /** A revision with this many events would block the event loop, so watchers catch up on it. */
 export const LARGE_REVISION_EVENTS = 100_000
-/** Watchers also catch up on a revision whose objects take this fraction of the memory budget. */
+/**
+ * A revision is not delivered live if the objects of its events take this fraction of the memory
+ * budget. Its watchers receive it when they catch up.
+ */
 export const LIVE_BUDGET_SHARE = 1 / 4
 /** Watchers of closed streams that are removed between two passes. */
 export const REMOVALS_PER_PASS_MAX = 5_000
@@ -54,10 +72,16 @@ export const WATCH_BYTES = 640
 export const COMPACTED_ID_BYTES = 64
 /** The fraction of the memory budget that one catch-up response, or one read, may take. */
 export const RESPONSE_BUDGET_SHARE = 1 / 16
-/** The fraction that a revision's events may take with their copy, and the least they may take. */
+/**
+ * The fraction of the memory budget that the events of one revision may take, including their copy
+ * for sending. `REVISION_BYTES_MIN` is the lower bound of that limit.
+ */
 export const REVISION_BUDGET_SHARE = 4 / 3
 export const REVISION_BYTES_MIN = 16 * 1024 * 1024
-/** What remains of these shares while the process is short of memory, to fit into the headroom. */
+/**
+ * The factor by which these fractions shrink while the process is short of memory, so that the
+ * events fit into the headroom.
+ */
 export const pressureFactor = (budget: Readonly<{ isShortOfMemory: boolean }>): number =>
   budget.isShortOfMemory ? 1 / 4 : 1
 /** Default interval between a watcher's progress notifications, before up to 10% jitter. */

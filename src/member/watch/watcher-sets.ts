@@ -11,7 +11,10 @@ import type { Watcher, WatcherStream } from './watcher.js'
 export class WatcherSets {
   readonly #synced = new IntervalMap<Watcher>()
   readonly #behind = new Set<Watcher>()
-  /** Watchers that the member, not their client, has made unsynced. A compaction waits for them. */
+  /**
+   * The holds of watchers that are unsynced because of the member, and not because their client
+   * reads slowly. A compaction waits for these holds.
+   */
   readonly #holds = new Map<Watcher, EventHold>()
   readonly #onFirstBehind: () => void
   readonly recent: RecentEvents

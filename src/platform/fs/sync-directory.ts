@@ -4,7 +4,10 @@ import { promisify } from 'node:util'
 import { systemErrorName } from '../../base/system-error.js'
 import { IS_WINDOWS } from '../operating-system.js'
 
-/** Windows flushes only what is open for writing, which other systems forbid for a directory. */
+/**
+ * Windows flushes only a directory that is open for writing. Other systems forbid opening a
+ * directory for writing.
+ */
 const FLAGS = IS_WINDOWS ? constants.O_RDWR : constants.O_RDONLY | constants.O_DIRECTORY
 
 /**

@@ -49,7 +49,7 @@ export class ThreadedFileSink implements LogSink {
   /** Lines of this event-loop iteration, which share one message. */
   readonly #batch: Uint8Array[] = []
   #batchBytes = 0
-  /** Callers of `whenWritten`, oldest first, each with `#accepted` as it was then. */
+  /** Callers of `whenWritten`, oldest first, each with the value of `#accepted` at its call. */
   readonly #waiters: { readonly accepted: number; readonly done: () => void }[] = []
   #isStalled = false
   #failure: string | undefined

@@ -4,7 +4,7 @@ import { exitBySignal } from './exit-by-signal.js'
 
 /**
  * Whether SIGTERM arrived while Node.js was starting. Node.js installs one-shot handlers for SIGINT
- * and SIGTERM, so only the first is left in that case.
+ * and SIGTERM, so in that case only the handler for SIGINT is left.
  */
 function hasMissedSigterm(): boolean {
   try {
@@ -17,7 +17,10 @@ function hasMissedSigterm(): boolean {
   }
 }
 
-/** As PID 1, calls `exit` on a SIGINT or SIGTERM without a listener, which Linux would ignore. */
+/**
+ * If this process is PID 1, calls `exit` on a SIGINT or SIGTERM that has no other listener. Linux
+ * would otherwise ignore the signal.
+ */
 export function exitOnSignalsAsPid1(exit: (signal: NodeJS.Signals) => void = exitBySignal): void {
   if (process.pid !== 1) return
   if (hasMissedSigterm()) exit('SIGTERM')

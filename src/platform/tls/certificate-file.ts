@@ -27,7 +27,10 @@ function readEach<Item>(blocks: readonly PemBlock[], read: (block: PemBlock) => 
   })
 }
 
-/** A block's certificate, and the usages that `openssl x509 -addtrust -addreject` have left it. */
+/**
+ * The certificate in a PEM block, and the usages for which it is trusted according to
+ * `openssl x509 -addtrust` and `-addreject`.
+ */
 function contentOf({ label, der }: PemBlock): Pick<Anchor, 'raw' | 'trustedFor'> {
   if (der === undefined) throw new Error('malformed PEM block')
   const raw = label === TRUSTED_LABEL ? DerValue.of(der).raw : der
@@ -74,7 +77,8 @@ function defectOf(certificate: Certificate, role: Role): string | undefined {
     return 'the key is not RSA of 1024 to 8192 bits, ECDSA on a NIST curve, or Ed25519'
   if (certificate.hasUnhandledCritical) return 'x509: unhandled critical extension'
   if (role === 'trusted') {
-    // A certificate that claims neither is a leaf that is trusted by itself.
+    // A certificate that claims neither to be a CA nor to sign certificates is a leaf that is
+    // trusted directly.
     if (maySign === true && isCa === undefined) return 'the CA lacks the basic constraint CA:TRUE'
     return isCa && maySign === false ? 'the CA lacks the key usage keyCertSign' : undefined
   }
@@ -111,8 +115,8 @@ export function unusableCertificates(pem: string, role: Role): readonly Unusable
 }
 
 /**
- * The first certificate in `pem`, if it has an issuer there or in `cas` only for OpenSSL, which
- * ignores the case and the string types of names.
+ * The first certificate in `pem`, if OpenSSL finds its issuer in `pem` or `cas` but Go does not.
+ * OpenSSL ignores the case and the string types of names.
  */
 export function withMismatchedIssuer(pem: string, cas: string): readonly UnusableCertificate[] {
   const blocks = certificateBlocks(pem).slice(0, 1)

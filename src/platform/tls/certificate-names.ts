@@ -34,7 +34,10 @@ function canonicalAddress(address: string): string {
   return halves.flatMap((half) => [half >> 8, half & 0xff]).join('.')
 }
 
-/** Not `subjectaltname`: OpenSSL finds names that Go skips, and that no constraint has checked. */
+/**
+ * The subject alternative names. They are parsed here, because `subjectaltname` from OpenSSL
+ * includes names that Go skips, and that no name constraint has checked.
+ */
 function alternativeNames({ raw }: PeerCertificate): GeneralNames | undefined {
   try {
     return parseCertificate(raw).names

@@ -26,7 +26,10 @@ export interface Anchor extends Certificate {
   readonly trustedFor: readonly Usage[]
 }
 
-/** Go rejects such a number everywhere. We allow it in an anchor, where it has no meaning. */
+/**
+ * Go rejects a negative serial number in any certificate. We allow it in a trust anchor, where it
+ * has no meaning.
+ */
 export const NEGATIVE_SERIAL = 'x509: negative serial number'
 
 export interface PathOptions {

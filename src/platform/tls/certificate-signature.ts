@@ -26,7 +26,7 @@ export function hasSupportedAlgorithm({ algorithm }: Certificate): boolean {
 /** Whether Go accepts this type and size of key. Throws if the key is invalid. */
 export function hasSupportedKey({ keyType, rsa, x509 }: Certificate): boolean {
   if (!Object.values(KEY_TYPES).includes(keyType)) return false
-  // This checks that a point is on its curve.
+  // Reading the key checks that an elliptic-curve point is on its curve.
   void x509().publicKey
   if (rsa === undefined) return true
   const { bits, exponent } = rsa

@@ -37,7 +37,10 @@ export const verifiedCommonNames = (socket: TLSSocket): readonly string[] =>
 interface ClientRules extends AllowedNames {
   /** The trusted CAs for the next handshake. */
   readonly trust: () => Trust
-  /** Whether `hasIssuerCycle` held for any TLS context. A handshake may outlast a reload. */
+  /**
+   * Whether `hasIssuerCycle` was true for the current or any earlier TLS context. Earlier contexts
+   * count, because a handshake may outlast a reload.
+   */
   readonly hasHadIssuerCycle: () => boolean
   readonly revocationList: RevocationList | undefined
 }
@@ -61,11 +64,13 @@ export class ClientVerifier {
       const alert = isTls13 ? ALERT.certificateRequired : ALERT.handshakeFailure
       return { reason: "tls: client didn't provide a certificate", alert }
     }
-    // The linked chain nearly always suffices, but only the presented one justifies a rejection.
+    // Where reading the presented chain leaks memory, try the linked chain first. It nearly always
+    // suffices, but only the presented chain can justify a rejection.
     const triesLinked = presentedChainLeaks() && !this.#rules.hasHadIssuerCycle()
     const isAccepted = triesLinked && this.#acceptsLinkedChain(socket)
     const failure = isAccepted ? undefined : this.#verifyChain(socket, presentedChain(socket))
-    // Reading the names parses the certificate a second time.
+    // Read the names only if there is an allowlist, because that parses the certificate a second
+    // time.
     if (failure !== undefined || !hasAllowlist(this.#rules)) return failure
     const reason = nameProblem(namesOf(leaf), this.#rules)
     return reason === undefined ? undefined : { reason, alert: ALERT.badCertificate }
@@ -86,7 +91,10 @@ export class ClientVerifier {
     return failure && this.#verifyChain(socket, presentedChain(socket)) && failure.reason
   }
 
-  /** OpenSSL also links trusted CAs that the client has not sent. Those are not intermediates. */
+  /**
+   * Verifies the chain that OpenSSL has linked. That chain also has trusted CAs that the client has
+   * not sent, which must not be used as intermediates.
+   */
   #acceptsLinkedChain(socket: TLSSocket): boolean {
     const anchors = this.#rules.trust().parsed
     const linked = linkedChain(socket)

@@ -16,7 +16,10 @@ export const withoutCas = <Options extends Pick<ConnectionOptions, 'ca'>>(
   options: Options,
 ): Options => ({ ...options, ca: [] })
 
-/** Most programs use one set of CAs, and the system's takes milliseconds to parse. */
+/**
+ * The most recently parsed CAs. Most programs use one set of CAs, and parsing the system's set
+ * takes milliseconds.
+ */
 let lastTrust: Trust | undefined
 
 function trustOf(ca: ConnectionOptions['ca']): Trust {
@@ -25,10 +28,16 @@ function trustOf(ca: ConnectionOptions['ca']): Trust {
   return lastTrust
 }
 
-/** Larger sets are bundles of public CAs, which are slow to check and not the user's to repair. */
+/**
+ * Only sets of up to this many CAs are searched for an unusable one. Larger sets are bundles of
+ * public CAs, which are slow to check, and which the user does not maintain.
+ */
 const EXPLAINED_CAS_MAX = 16
 
-/** A client has no log, so its error names a CA that it cannot use. */
+/**
+ * A hint for an error message that names a CA which cannot be used. A client has no server log in
+ * which to report it.
+ */
 function unusableCaHint({ pem, parsed }: Trust): string {
   const [ca] = parsed.length > EXPLAINED_CAS_MAX ? [] : unusableCertificates(pem, 'trusted')
   if (ca === undefined) return ''

@@ -67,7 +67,10 @@ const headerBytes = (length: number): number =>
   length < 0x80 ? 2 : 2 + Math.ceil((32 - Math.clz32(length)) / 8)
 /** These bits announce a tag of several bytes, which X.509 does not use. */
 const LONG_TAG = 0x1f
-/** Numbers in base 128 without leading zeros, and one such number of more than 31 bits. */
+/**
+ * `OID` matches numbers in base 128 without leading zeros. `LARGE_ARC` matches one such number of
+ * more than 31 bits.
+ */
 const OID = /^(?:(?:[\x81-\xff][\x80-\xff]*)?[^\x80-\xff])+$/
 const LARGE_ARC = /[\x88-\xff][\x80-\xff]{3}|[\x80-\xff]{5}/
 
@@ -161,6 +164,6 @@ export class DerValue {
   }
 }
 
-/** Removes and returns the first field if it has this tag, as an optional field is read. */
+/** Reads an optional field: removes and returns the first of `fields` if it has this tag. */
 export const take = (fields: DerValue[], tag: number): DerValue | undefined =>
   fields[0]?.tag === tag ? fields.shift() : undefined

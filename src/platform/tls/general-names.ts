@@ -23,11 +23,14 @@ export function addressText(address: string): string {
   return bytes.length === 4 ? bytes.join('.') : bytes.toString('hex').replace(/.{4}\B/g, '$&:')
 }
 
-/** In lower case; undefined unless it is empty, or has printable labels between single dots. */
+/**
+ * The domain in lower case. Undefined unless the text is empty, or consists of printable labels
+ * between single dots.
+ */
 export const domainOf = (text: string): string | undefined =>
   /^(?:[!-\-/-~]+(?:\.[!-\-/-~]+)*)?$/.test(text) ? text.toLowerCase() : undefined
 
-/** With its domain in lower case; undefined if it is malformed or quoted. */
+/** The email address with its domain in lower case; undefined if it is malformed or quoted. */
 export function parseMailbox(mailbox: string): string | undefined {
   const [, local = '', host = ''] = /^([\w!#$%&'*+/=?^`{|}~.-]+)@(.*)$/.exec(mailbox) ?? []
   const domain = domainOf(host)
@@ -47,7 +50,10 @@ function isAuthority(authority: string, scheme: string): boolean {
   return colon < 0 || /^:\d*$/.test(name.slice(colon))
 }
 
-/** `URL` cannot decide this: it repairs what Go rejects, and rejects relative references. */
+/**
+ * Whether Go accepts the URI. The class `URL` cannot decide this: it repairs what Go rejects, and
+ * rejects relative references.
+ */
 function isUri(uri: string): boolean {
   if (/[^ -~]/.test(uri)) return false
   const [, scheme = '', authority = '', path = '', fragment = ''] = URI.exec(uri) ?? []

@@ -21,7 +21,10 @@ export function linkedChain(socket: TLSSocket): Buffer[] {
   return Array.from(chain, ({ raw }) => raw)
 }
 
-/** Whether following issuers might never reach a root. Names match more loosely than in OpenSSL. */
+/**
+ * Whether following the issuers of these CAs might never reach a root. Names are matched more
+ * loosely than in OpenSSL, so that no cycle is missed.
+ */
 export function hasIssuerCycle(cas: readonly X509Certificate[]): boolean {
   const loose = (name = ''): string =>
     name

@@ -53,9 +53,9 @@ function createRechecker(options: SecureServerOptions): ConnectionRechecker | un
 type Verify = (socket: TLSSocket) => VerificationFailure | undefined
 
 /**
- * Verifies each client before Node.js sees the end of the handshake, where 24.21 and 26.8 discard
- * the client's intermediate CAs (nodejs/node#65579). Only `keylog` reveals a socket that early.
- * Returns a function that gives the verdict.
+ * Verifies each client before Node.js sees the end of the handshake, at which Node.js 24.21 and
+ * 26.8 discard the client's intermediate CAs (nodejs/node#65579). Only the `keylog` event reveals a
+ * socket that early. Returns a function that gives the result for a socket.
  */
 function verifyEarly(server: Server, identity: TlsIdentity): Verify {
   const verdicts = new WeakMap<TLSSocket, VerificationFailure | undefined>()

@@ -137,7 +137,8 @@ export class TlsIdentity {
       const { log, certFile, trustedCaFile } = this.options
       if (log !== undefined && trustedCaFile !== '')
         warnOfUnusable(log, certFile, withMismatchedIssuer(pair.cert, trust.pem))
-      // OpenSSL tells clients the names of these CAs. Its own verdict is not used.
+      // OpenSSL needs these CAs only to tell clients their names. Its own verification result is
+      // not used.
       const cas = this.asksForClientCertificate ? trust.anchors : undefined
       this.#hasHadIssuerCycle ||= hasIssuerCycle(cas ?? [])
       const options: SecureContextOptions = {

@@ -70,7 +70,8 @@ export function passRangeStream(upstream: Upstream, namespace: KeyNamespace): Rp
   const { RangeRequest, RangeStreamResponse } = rpc
   return passServerStream(upstream, '/etcdserverpb.KV/RangeStream', {
     request: (encoded) => {
-      // Our client recognizes this proxy by this error, also if the members lack RangeStream.
+      // This project's client recognizes this proxy by this error, even if the members lack
+      // RangeStream.
       if (encoded.length === 0) throw callFailure(STATUS.INVALID_ARGUMENT, errors.EMPTY_KEY.message)
       if (namespace.isEmpty) return encoded
       const request = RangeRequest.decode(encoded)

@@ -1,8 +1,8 @@
 /**
  * `member/forced` lists the members that `--force-new-cluster` has removed, each with the last
- * entry that this member had then. No quorum has agreed to such a removal, so they may have newer
- * data. The file's first line and the header of `GET /members` are `ID:TERM:INDEX,...`, newest
- * first.
+ * entry that this member had at that time. No quorum has agreed to such a removal, so the removed
+ * members may have newer data. The file's first line, and a header in the response to
+ * `GET /members`, have the format `ID:TERM:INDEX,...`, newest first.
  */
 import { join } from 'node:path'
 import { idToHex, logIndex, type MemberId, term } from '../../base/ids.js'
@@ -11,7 +11,7 @@ import { writeMarker } from '../datadir/rollback-marker.js'
 import { type DataLocation, isDiskError } from '../recovery/data-location.js'
 
 const FILE = 'forced'
-/** The oldest removals are dropped. */
+/** Beyond this number, the oldest removals are dropped. */
 const REMOVALS_MAX = 32
 const REMOVAL = /[\da-f]{1,16}:\d{1,15}:\d{1,15}/g
 
@@ -20,7 +20,10 @@ type Location = Omit<DataLocation, 'walDir'>
 const removalsIn = (text: string): readonly string[] =>
   text.split('\n', 1)[0]?.match(REMOVAL)?.slice(0, REMOVALS_MAX) ?? []
 
-/** Empty if the file is missing or unreadable: the member itself does not need it. */
+/**
+ * The list of forced removals. It is empty if the file is missing or unreadable, because the member
+ * itself does not need it.
+ */
 export function readForcedRemovals({ disk, dataDir }: Location): string {
   try {
     return removalsIn(new TextDecoder().decode(disk.read(join(dataDir, 'member', FILE)))).join()

@@ -19,7 +19,10 @@ import { forcedRemovalOf } from './forced-removals.js'
 
 /** Timeout for each peer URL, ms. The members are queried concurrently, and some may be lost. */
 const QUERY_TIMEOUT_MS = 2000
-/** The same once a member is known to run, so that a busy quorum does not count as lost. */
+/**
+ * The timeout once any member is known to be running. It is longer, so that a busy quorum does not
+ * count as lost.
+ */
 const RETRY_TIMEOUT_MS = 10_000
 /** Members redial ten times per second. */
 const DIAL_POLL_MS = 250
@@ -68,8 +71,9 @@ interface TakeoverContext extends Pick<JoinPorts, 'sleep' | 'monotonicMs'> {
 }
 
 /**
- * Throws if a quorum of the old cluster is running and would contact this process, which would
- * report them as removed. A copy that they do not dial cannot disturb them, whatever its flags.
+ * Throws if a quorum of the old cluster is running and would contact this process, which would tell
+ * those members that they were removed. A copy of a member that they do not dial cannot disturb
+ * them, whatever its flags are.
  */
 export async function assertNoRunningQuorum(
   wal: IntactWal,
@@ -107,8 +111,9 @@ export async function assertNoRunningQuorum(
 }
 
 /**
- * For a stopped member that a peer has reported as removed. Throws if `--force-new-cluster` has
- * removed it and lacks some of its writes. With `--join`, also throws if that cannot be checked.
+ * Call this for a stopped member that a peer has reported as removed. Throws if that peer removed
+ * the member with `--force-new-cluster`, and lacks some of the member's writes. With `--join`, also
+ * throws if that cannot be checked.
  */
 export async function assertDataIsObsolete(
   config: ServerConfig,
@@ -119,7 +124,7 @@ export async function assertDataIsObsolete(
   if (wal.kind !== 'intact') return
   const members = knownMembership({ wal, backend: { kind: 'missing' } }).members()
   const own = members.find(({ id }) => id === wal.id)
-  // Its own Raft log has the removal, or does not even reach its addition.
+  // The member's own Raft log contains its removal, or ends before the member was added.
   if (own === undefined) return
   const peers = members.filter((one) => one !== own)
   const views = (await queryPeers(wal, peers, calls)).filter((view) =>

@@ -23,7 +23,8 @@ export function redirectClients(
   onChange: () => void,
 ): ClientRedirection {
   const state = new DrainState()
-  // Clients renew after a third of the TTL, so a third is still left when that renewal times out.
+  // Clients renew a lease after a third of its TTL. With this TTL or more, a third is still left
+  // when that renewal times out.
   const longTtlSeconds = (3 * requestTimeoutMs(member.settings)) / 1000
   const movableStreams = new MovableStreams(
     member.settings.electionTicks,

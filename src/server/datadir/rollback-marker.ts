@@ -1,6 +1,6 @@
 /**
- * Files in `member/` that record what a leader has revealed about a restore of old files. That
- * leader may be gone when the member starts again.
+ * Marker files in `member/` that record what a leader has revealed about a restore of old files.
+ * The member records this, because that leader may be gone when the member starts again.
  */
 import { join } from 'node:path'
 import { failureText } from '../../base/failure-text.js'
@@ -10,9 +10,15 @@ import { DivergedLog, LostEntries } from '../../member/raft/lost-entries.js'
 import type { Disk } from '../../ports/disk.js'
 import type { Log } from '../../ports/log.js'
 
-/** Its first line has the index, term and leader of a `Rollback`. 0.12.0 wrote only the index. */
+/**
+ * The first line of this file has the index, term and leader of a `Rollback`. 0.12.0 wrote only the
+ * index.
+ */
 export const ROLLBACK_MARKER = 'rolled-back'
-/** Keeps a later leader from overwriting what may be the newest data. Its text is not read. */
+/**
+ * This file keeps a later leader from overwriting what may be the newest data. Its contents are not
+ * read.
+ */
 export const DIVERGENCE_MARKER = 'diverged'
 
 type Location = Readonly<{ disk: Disk; dataDir: string }>

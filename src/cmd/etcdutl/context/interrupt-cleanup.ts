@@ -1,7 +1,10 @@
 import { rmSync } from 'node:fs'
 import { exitBySignal } from '../../../platform/process/exit-by-signal.js'
 
-/** Under nohup, the listener of bin/nohup.js keeps the process running, so its files must stay. */
+/**
+ * The signals that cause a cleanup. Under nohup, the SIGHUP listener of bin/nohup.js keeps the
+ * process running, so SIGHUP must not remove its files.
+ */
 const SIGNALS: readonly NodeJS.Signals[] =
   process.listenerCount('SIGHUP') > 0 ? ['SIGINT', 'SIGTERM'] : ['SIGINT', 'SIGTERM', 'SIGHUP']
 /** LevelDB's threads may still be creating files when a signal arrives. */

@@ -140,8 +140,8 @@ export async function backUp(options: BackupOptions, access: StoreAccess): Promi
     const applied =
       store === undefined ? 0 : counterOf(await valueAt(store, 'meta', 'consistent_index'))
     if (store !== undefined) assertStoreFits(read, applied)
-    // This server writes the commit index only with later entries, and flushes its backend later
-    // too. All entries count as committed, because the last ones may have been acknowledged.
+    // This server writes the commit index only together with later entries, and its backend lags
+    // too. So all entries count as committed, because the last ones may have been acknowledged.
     const hardState = provenState(read, hasLevelDbBackend(dataDir) ? Infinity : applied)
     const member = placeholder()
     const changes = storeChanges(member)

@@ -14,8 +14,9 @@ import { ConfChange, ConfState } from '../../../wire/raftpb.js'
 import { type ReadLog, v2StoreOf } from './member-files.js'
 
 /**
- * Replaces the entries that the backend has applied with a snapshot. A member that joins later then
- * receives the backend, and replays no entry that its etcd version might read differently.
+ * Replaces the Raft log entries that the backend has applied with a snapshot. A member that joins
+ * later then receives the backend, and does not replay entries that its etcd version might
+ * interpret differently.
  */
 export function compactLog(read: ReadLog, backend: BackendPosition): ReadLog {
   const applied = read.entries.filter(({ index }) => index <= backend.index)

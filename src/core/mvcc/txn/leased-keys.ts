@@ -16,7 +16,10 @@ export interface LeaseKeys {
   readonly last: string
 }
 
-/** A walk of the index. It is valid for the keys `of` a lease, at one revision. */
+/**
+ * The result of a walk of the key index. It is valid only for the keys `of` one lease, and at one
+ * revision.
+ */
 interface Walk extends LiveKeys {
   readonly of: LeaseKeys['keys']
   readonly revision: number
@@ -46,7 +49,7 @@ export class LeasedKeys {
     const end = `${lease.last}\0`
     if (index.countLive(lease.first, end) > size * WALKED_PER_KEY_MAX) return true
     if (this.#walk?.of !== lease.keys || this.#walk.revision !== revision) {
-      // Arrays that grow would take three times the memory.
+      // Allocate the final size, because arrays that grow would take three times the memory.
       const [keys, slots] = [new Array<string>(size), new Uint32Array(size)]
       this.#walk = { of: lease.keys, revision, keys, slots, foundCount: 0, next: lease.first }
     }

@@ -59,7 +59,7 @@ export function optionsOf(caller: Caller): CallOptions {
     const value = caller?.metadata(key)
     if (value !== undefined) metadata[key] = value
   }
-  // Members choose some statuses so that Go's client retries.
+  // Pass on the user agent, because members choose some statuses so that Go's client retries.
   if (caller !== undefined && isGoClient(caller))
     metadata['user-agent'] = caller.metadata('user-agent') ?? ''
   const ending = new AbortController()

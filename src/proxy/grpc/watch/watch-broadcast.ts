@@ -116,7 +116,8 @@ export class WatchBroadcast {
       if (!created.canceled) this.#receive(created)
       for await (const response of watch) {
         this.#receive(response)
-        // The suspended loop retains the response until the next one, which may never come.
+        // Drop the events, because the suspended loop retains the response until the next response,
+        // which may never come.
         Object.assign(response, { events: [] })
       }
     } catch (error) {
@@ -150,7 +151,8 @@ export class WatchBroadcast {
     const { compactRevision } = outer
     for (const receiver of this.receivers) {
       const { nextRevision } = receiver
-      // A receiver may have joined a watch whose earlier start turns out to be compacted.
+      // The upstream watch may have started at a compacted revision, although a receiver that
+      // joined it needs only later revisions.
       if (compactRevision > from && nextRevision >= compactRevision) unaffected.push(receiver)
       else receiver.receive(response, shared)
     }

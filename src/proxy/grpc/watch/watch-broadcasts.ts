@@ -11,7 +11,10 @@ const MERGED_RECEIVERS_MAX = 5
 interface WatchTarget {
   readonly key: Uint8Array
   readonly rangeEnd: Uint8Array
-  /** Not requested for everyone: a member cancels a watch whose previous values do not fit. */
+  /**
+   * Whether previous values are requested. Only watches that want them request them, because a
+   * member cancels a watch whose previous values do not fit into its memory.
+   */
   readonly prevKv: boolean
   readonly caller: Caller
 }

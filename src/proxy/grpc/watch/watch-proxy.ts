@@ -19,9 +19,15 @@ import type { WatchBroadcasts } from './watch-broadcasts.js'
 
 /** Maximum watches per client stream. */
 const WATCHES_PER_STREAM_MAX = 16_384
-/** Maximum bytes queued for a client, besides the largest response; more close its stream. */
+/**
+ * Maximum bytes queued for a client, in addition to its largest response. Beyond this limit, the
+ * client's stream is closed.
+ */
 const QUEUED_BYTES_MAX = 64 * 1024 * 1024
-/** Larger events count as this many bytes when a stream queues them for a further watch. */
+/**
+ * When a stream queues the same events again for a further watch, they count as at most this many
+ * bytes.
+ */
 const REPEATED_BYTES_MAX = 4096
 /** Maximum requests queued on one stream while an earlier one is checked. */
 const WAITING_REQUESTS_MAX = 4096
@@ -146,9 +152,15 @@ class WatchSession implements RequestListener<rpc.WatchRequest> {
     ask: (watch) => this.#options.broadcasts.requestProgress(watch),
     send: (response) => this.#send(response),
   })
-  /** The memory that the queued responses take at most, and the buffers that it includes. */
+  /**
+   * An upper bound for the memory of the queued responses. `#counted` has the buffers that it
+   * includes.
+   */
   #heldBytes = 0
-  /** At least the size of the largest queued response. Even a fast client has to queue it. */
+  /**
+   * An upper bound for the size of the largest queued response, which even a fast client has to
+   * queue.
+   */
   #largestBytes = 0
   readonly #counted = new WeakSet<ArrayBufferLike>()
   #nextId = 0

@@ -32,7 +32,10 @@ async function enable(session: Session): Promise<void> {
   await maybeWarnOfV2(session)
 }
 
-/** The command has succeeded, so an endpoint without metrics is ignored. */
+/**
+ * Warns if an endpoint's v2 API is unprotected. The command has already succeeded, so an endpoint
+ * whose metrics cannot be read is ignored.
+ */
 async function maybeWarnOfV2(session: Session): Promise<void> {
   const { endpoints, tls } = await session.settings()
   const options = { tls, timeoutMs: METRICS_TIMEOUT_MS }

@@ -17,7 +17,10 @@ import type { CalledMethod } from '../../../../net/grpc/memory-channel.js'
 import type { ResponseHeader, StatusResponse } from '../../../../wire/rpc.js'
 import { reasonOf } from '../../session/each-endpoint.js'
 
-/** Each round reads every backend. Only a difference or a compaction causes another round. */
+/**
+ * Each round makes every member compute a hash. Only a difference or a compaction causes another
+ * round.
+ */
 const ROUNDS_MAX = 4
 /** etcd applies no writes while it hashes, and cannot cancel the call. */
 const ETCD_BYTES_MAX = 1e9
@@ -48,7 +51,10 @@ function reasonToSkip(one: Observation, newestIndex: number): string | undefined
   return 'hashing more than 1 GB would stall the writes of etcd'
 }
 
-/** Describes a difference that two rounds have shown. Throws if there is no verdict. */
+/**
+ * Describes a difference between the members that two rounds have shown; undefined if the members
+ * agree. Throws if the hashes could not be compared.
+ */
 async function findDifference(
   members: readonly Observation[],
   callAll: CallAll,
@@ -70,7 +76,8 @@ async function findDifference(
     }
     const revision = toRevision(Math.min(...revisions))
     try {
-      // If the newest revision is compacted, members hash it alike only if the request names none.
+      // If the newest revision is compacted, all members hash it in the same way only if the
+      // request names no revision.
       const responses = await callAll(METHODS.hashKV, isIdle ? {} : { revision })
       if (isIdle && responses.some((one) => revisionOf(one) !== revision)) continue
       const compacted = responses.map(({ compactRevision }): number => compactRevision)

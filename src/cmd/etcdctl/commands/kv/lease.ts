@@ -80,7 +80,8 @@ async function keepAlive(session: Session): Promise<void> {
       session.print(keepAliveOutput(response))
       if (isOnce) return
     }
-    // etcd's etcdctl reports success here too, although no member said that the lease is gone.
+    // The renewals can also end because the TTL has passed without a response from any member.
+    // etcd's etcdctl reports success even then.
     if (leaseNowMs() >= life.untilMs) {
       const text = `lease ${leaseText(ID)} could not be renewed in time, and may have expired`
       throw new CommandFailure(text, EXIT.badConnection)

@@ -40,7 +40,10 @@ const requests: Command<ToRequest> = {
   ],
 }
 
-/** Follows etcd's message in a terminal. The same message from a password prompt gets no hint. */
+/**
+ * Printed in a terminal after etcd's message `EOF`. The same message from a password prompt gets no
+ * hint.
+ */
 const EOF_HINT =
   'End each of the three blocks (compares, success requests, failure requests) with an empty ' +
   'line, even the last. The transaction was not sent.'
