@@ -1,6 +1,7 @@
 import { type AddressInfo, createServer, type Server, type Socket } from 'node:net'
 import { failureText } from '../../base/failure-text.js'
 import { joinHostPort } from '../../base/net/host-port.js'
+import { spareDescriptorCheck } from '../../platform/process/open-files.js'
 import { sleep } from '../../platform/timers.js'
 import type { Log } from '../../ports/log.js'
 import { AcceptBatcher, DUPLICATES_MAX } from '../../runtime/accept-batcher.js'
@@ -46,10 +47,9 @@ export class AcceptingSocket implements Gate {
       this.#accept(socket),
     )
     const { limit, isThrottled } = options
-    this.#batcher = new AcceptBatcher(
-      this.#server,
-      () => limit?.hasSpare(DUPLICATES_MAX) !== false && isThrottled?.() !== true,
-    )
+    const hasSpare =
+      limit?.hasSpare.bind(limit, DUPLICATES_MAX) ?? spareDescriptorCheck(this.#server)
+    this.#batcher = new AcceptBatcher(this.#server, () => hasSpare() && isThrottled?.() !== true)
   }
 
   /**

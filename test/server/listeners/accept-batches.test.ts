@@ -8,6 +8,7 @@ import { connect, type Socket } from 'node:net'
 import { join } from 'node:path'
 import { expect, onTestFinished } from 'vitest'
 import { MemoryBudget } from '../../../src/base/scheduling/memory-budget.js'
+import { openFilesMax } from '../../../src/platform/process/open-files.js'
 import { socketTmpdir } from '../../../src/platform/sockets/local-socket.js'
 import { AcceptingSocket } from '../../../src/server/listeners/accepting-socket.js'
 import { ConnectionLimit } from '../../../src/server/listeners/connection-limit.js'
@@ -140,6 +141,23 @@ linuxTest('a storm stops exactly at the connection limit, and the other clients 
   expect(clients.sockets.some(({ destroyed }) => destroyed)).toBe(false)
   for (const socket of accepted) socket.destroy()
   await expect.poll(() => counter.total, { timeout: 15_000 }).toBe(180)
+})
+
+// The listeners of the proxies have no connection limit.
+linuxTest('without a limit, batches end at a quarter of the open-file limit', async () => {
+  const original = openFilesMax()
+  const setLimit = (files: number | undefined): void =>
+    void execFileSync('prlimit', [`--pid=${process.pid}`, `--nofile=${files}:`])
+  // A listener reads the limit when it is constructed.
+  setLimit(400)
+  const starting = storm(200)
+  setLimit(original)
+  const { counter } = await starting
+  await counter.reach(101)
+  expect(counter.largestBatch).toBeGreaterThan(4)
+  counter.largestBatch = 0
+  await counter.reach(200)
+  expect(counter.largestBatch).toBe(1)
 })
 
 linuxTest('beyond the memory budget, connections are accepted one at a time', async () => {
