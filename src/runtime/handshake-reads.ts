@@ -1,64 +1,56 @@
 import type { Socket } from 'node:net'
-import type { TLSSocket } from 'node:tls'
+import type { Server, TLSSocket } from 'node:tls'
 import { handleOf } from './socket-transfer.js'
-import { isRuntimeTuningEnabled } from './tuning.js'
+import { underlyingSocket } from './tls-internals.js'
 
-/** Handshakes that are read at a time. More must be read than started, or they pile up. */
-export const HANDSHAKE_READS_MAX = 64
-/** How long they are read before the next ones, ms; at least one event-loop iteration. */
-const ROTATION_MS = 5
+/** Handshakes of one listener that may advance in one event-loop iteration. */
+const ADVANCING_MAX = 64
 
 /**
- * Reads the sockets of unfinished TLS handshakes round-robin when there are many. Otherwise stalled
- * clients that all continue at once would block the thread for seconds. `pause` cannot do this,
- * because OpenSSL reads from the handle. Without runtime tuning, all sockets are read.
+ * Once many TLS handshakes have advanced in one event-loop iteration, defers the reads of the
+ * unfinished ones to the next. Otherwise stalled clients that all continue at once would block the
+ * thread for seconds. A silent client costs nothing and delays nobody. `pause` cannot do this,
+ * because OpenSSL reads from the handle. Without runtime tuning, no read is deferred.
  */
 export class HandshakeReads {
-  /** Both are ordered oldest first. */
-  readonly #reading = new Set<Socket>()
+  /** The underlying sockets of unfinished handshakes. */
+  readonly #unfinished = new Set<Socket>()
+  /** The handshakes that have advanced in this iteration. */
+  readonly #advanced = new Set<TLSSocket>()
+  /** The unfinished handshakes that are not read until the next iteration. */
   readonly #stopped = new Set<Socket>()
-  #isTimerSet = false
+
+  constructor(server: Server) {
+    // Each expensive step of a handshake derives a key, and no other event reports those steps.
+    server.on('keylog', (_, secure) => this.#onAdvance(secure))
+    server.on('secureConnection', (secure) => this.#forget(underlyingSocket(secure)))
+  }
 
   /** Takes the underlying socket of a handshake that has just started. */
   add(socket: Socket): void {
-    if (!isRuntimeTuningEnabled()) return
+    this.#unfinished.add(socket)
     socket.once('close', () => this.#forget(socket))
-    this.#admit(socket)
   }
 
-  /** Call this when a handshake is complete. */
-  delete(secure: TLSSocket): void {
-    this.#forget(Reflect.get(secure, '_parent') as Socket)
-  }
-
-  #forget(socket: Socket): void {
-    this.#reading.delete(socket)
+  #forget(socket: Socket | undefined): void {
+    if (socket === undefined) return
+    this.#unfinished.delete(socket)
     if (this.#stopped.delete(socket)) handleOf(socket)?.readStart()
   }
 
-  #admit(socket: Socket): void {
-    const [oldest] = this.#reading.add(socket)
-    if (oldest === undefined || this.#reading.size <= HANDSHAKE_READS_MAX) return
-    this.#reading.delete(oldest)
-    this.#stopped.add(oldest)
-    handleOf(oldest)?.readStop()
-    this.#rotateLater()
-  }
-
-  #rotateLater(): void {
-    if (this.#isTimerSet) return
-    this.#isTimerSet = true
-    setTimeout(() => this.#rotate(), ROTATION_MS)
-  }
-
-  #rotate(): void {
-    this.#isTimerSet = false
-    let count = Math.min(this.#stopped.size, HANDSHAKE_READS_MAX)
-    for (const socket of this.#stopped) {
-      if (count-- === 0) break
-      this.#forget(socket)
-      this.#admit(socket)
+  #onAdvance(secure: TLSSocket): void {
+    if (this.#advanced.has(secure) || underlyingSocket(secure) === undefined) return
+    if (this.#advanced.size === 0) setImmediate(() => this.#resume())
+    if (this.#advanced.add(secure).size !== ADVANCING_MAX) return
+    for (const socket of this.#unfinished) {
+      this.#stopped.add(socket)
+      handleOf(socket)?.readStop()
     }
-    if (this.#stopped.size > 0) this.#rotateLater()
+  }
+
+  #resume(): void {
+    for (const socket of this.#stopped) handleOf(socket)?.readStart()
+    this.#stopped.clear()
+    this.#advanced.clear()
   }
 }

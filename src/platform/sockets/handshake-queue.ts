@@ -22,12 +22,12 @@ export class HandshakeQueue {
   readonly #server: Server
   /** Oldest first. Each function stops reading, and returns the bytes to the socket. */
   readonly #waiting = new Map<Socket, () => void>()
-  readonly #reads = new HandshakeReads()
+  readonly #reads: HandshakeReads
   #isScheduled = false
 
   constructor(server: Server) {
     this.#server = server
-    server.on('secureConnection', (socket) => this.#reads.delete(socket))
+    this.#reads = new HandshakeReads(server)
   }
 
   /**

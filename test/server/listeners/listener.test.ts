@@ -24,7 +24,7 @@ import {
 import { UrlListeners } from '../../../src/server/listeners/url-listeners.js'
 import { RangeRequest, RangeResponse } from '../../../src/wire/rpc.js'
 import { MemoryLog } from '../../api/v2/memory-log.js'
-import { IterationCounter } from '../../support/connection-storm.js'
+import { IterationCounter, nextIteration } from '../../support/connection-storm.js'
 
 const directory = join(import.meta.dirname, '../../../.tmp/listener')
 /** Short, because the tests wait for it, but long enough to serve clients on a slow machine. */
@@ -338,34 +338,51 @@ test('clients that waited for the start get their handshakes a few per iteration
   expect(counter.largestBatch).toBeLessThanOrEqual(16)
 })
 
-test('stalled handshakes that all continue at once are spread over iterations', async () => {
-  const counter = new IterationCounter()
-  const admit = async (): Promise<undefined> => void counter.add()
-  const port = await listen({ tls, admit, handshakeTimeoutMs: 120_000 })
-  const held: (() => void)[] = []
-  const responses = Array.from({ length: 100 }, () => {
+/**
+ * Opens TLS connections that stall within their write number `stalledWrite`; the first is the
+ * ClientHello. `onProgress` is called when the server first responds to a resumed connection.
+ */
+async function stall(port: number, count: number, stalledWrite: number, onProgress = () => {}) {
+  const resumes: (() => void)[] = []
+  const responses = Array.from({ length: count }, () => {
     const raw = connect(port, '127.0.0.1').on('error', () => undefined)
     let writeCount = 0
     const socket = new Duplex({
       read: () => undefined,
-      write(chunk, _encoding, done) {
-        const send = (): void => void raw.write(chunk, done)
-        // The first write is the ClientHello.
-        if (++writeCount === 2) held.push(send)
-        else send()
+      write(chunk: Buffer, _encoding, done) {
+        if (++writeCount !== stalledWrite) return void raw.write(chunk, done)
+        raw.write(chunk.subarray(0, 1))
+        resumes.push(() => raw.once('data', onProgress).write(chunk.subarray(1), done))
       },
     })
     raw.on('data', (chunk) => socket.push(chunk))
-    const options = {
-      socket,
-      rejectUnauthorized: false,
-      ALPNProtocols: ['h2'],
-      ecdhCurve: 'X25519',
-    }
-    return firstText(connectTls(options))
+    const options = { rejectUnauthorized: false, ALPNProtocols: ['h2'], ecdhCurve: 'X25519' }
+    return firstText(connectTls({ ...options, socket }))
   })
-  await expect.poll(() => held.length).toBe(100)
-  for (const send of held) send()
+  while (resumes.length < count) await nextIteration()
+  // The listener accepts a connection, and starts its handshake, within these iterations.
+  for (let iteration = 0; iteration < 2 * count; iteration++) await nextIteration()
+  return { resumes, responses }
+}
+
+test.each([
+  ['first', 1],
+  ['second', 2],
+])('handshakes that stall in their %s message continue 64 per iteration', async (_, write) => {
+  const counter = new IterationCounter()
+  const port = await listen({ tls, handshakeTimeoutMs: 120_000, firstBytesTimeoutMs: 120_000 })
+  const { resumes, responses } = await stall(port, 100, write, () => counter.add())
+  for (const resume of resumes) resume()
   expect(await Promise.all(responses)).toEqual(Array(100).fill('http2'))
   expect(counter.largestBatch).toBeLessThanOrEqual(64)
+})
+
+test('a handshake waits for no timer while many others are stalled', async () => {
+  vi.useFakeTimers({ toFake: ['setTimeout'] })
+  onTestFinished(() => void vi.useRealTimers())
+  const port = await listen({ tls, handshakeTimeoutMs: 120_000 })
+  const { resumes, responses } = await stall(port, 1, 2)
+  await stall(port, 100, 1)
+  resumes[0]?.()
+  expect(await responses[0]).toBe('http2')
 })
