@@ -1,5 +1,5 @@
 /** `dup(2)`, which Node.js lacks: the thread sends a descriptor to itself. */
-import type { Socket } from 'node:net'
+import { Socket } from 'node:net'
 import { isMainThread } from 'node:worker_threads'
 import { type Handle, receiveHandles, SocketChannel } from './socket-transfer.js'
 import { isRuntimeTuningEnabled } from './tuning.js'
@@ -55,13 +55,17 @@ class Loopback {
 /**
  * Opened at the first use, for all listeners of the process, and never closed. Two handles own the
  * sender's descriptor, and Node.js closes both when a thread ends. The second close could hit
- * another thread's file, so only the main thread has a channel. Null if it cannot be created.
+ * another thread's file, so only the main thread has a channel. Nor has a `vm` context one: Jest
+ * loads this module in a new context for each test file, and each would leak a channel. Null if
+ * there is none.
  */
 let loopback: Loopback | null | undefined
 
 function openLoopback(): Loopback | null {
+  // The objects of Node.js's own modules belong to the main context.
+  const isMainContext = isMainThread && Socket instanceof Function
   try {
-    return process.platform === 'linux' && isMainThread ? new Loopback() : null
+    return process.platform === 'linux' && isMainContext ? new Loopback() : null
   } catch {
     // The permission model of Node.js may forbid Unix sockets.
     return null

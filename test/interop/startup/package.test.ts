@@ -14,6 +14,7 @@ import {
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, beforeAll, expect, test } from 'vitest'
+import { linuxTest } from '../../support/systems.js'
 import { ROOT } from '../support/member-process.js'
 import { describeWith } from '../support/requirements.js'
 
@@ -161,6 +162,23 @@ describeWith(['daemon'], 'the packed package', () => {
     expect(status, stdout + stderr).toBe(0)
     expect(stderr).not.toContain('Jest environment')
     expect(readdirSync(join(directory, `${file}.etcd`))).toContain('member')
+  })
+
+  linuxTest('leaks no descriptors from one Jest test file to the next', () => {
+    const source = `const { connect } = require('node:net')
+      const { TestCluster } = require('etcd-server')
+      test('serves a burst', async () => {
+        const cluster = await TestCluster.start()
+        const { port } = new URL(cluster.endpoints[0])
+        const request = (resolve) =>
+          connect(port, '127.0.0.1').on('close', resolve).resume().write('GET /version HTTP/1.0\\r\\n\\r\\n')
+        await Promise.all(Array.from({ length: 50 }, () => new Promise(request)))
+        await cluster.stop()
+        process.stdout.write(require('node:fs').readdirSync('/proc/self/fd').length + '\\n')
+      })`
+    for (const name of ['a', 'b']) writeFileSync(join(directory, `burst-${name}.test.cjs`), source)
+    const { stdout, stderr } = run(directory, process.execPath, ...jest, '--runInBand', 'burst-')
+    expect(stdout, stderr).toMatch(/^(\d+)\n\1\n$/)
   })
 
   test('has the alert rules', () => {
