@@ -2,7 +2,7 @@
 import { failureKind } from './system-error.js'
 
 const LOW_BYTES_MAX = 64 * 1024 * 1024
-/** The threshold of a small disk is this share of it. */
+/** On a small disk, the low-space threshold is this fraction of the disk's size. */
 const LOW_SHARE = 1 / 10
 
 interface DiskSize {

@@ -15,9 +15,10 @@ export interface ReplacementWait {
 }
 
 /**
- * Waits until a member may give up its data: its own cluster has a quorum without it, and would let
- * it join. Resolves to undefined then or when the wait is no longer needed, or to the reason why
- * waiting cannot help. `knownIds` are the members according to its data.
+ * Waits until a member may give up its data, which is when its own cluster has a quorum without it
+ * and would let it join. Resolves to undefined at that point, or when the wait is no longer needed.
+ * Resolves to a reason if waiting cannot help. `knownIds` are the members according to the member's
+ * data.
  */
 export async function awaitReplaceable(
   { cluster, joiner, log, sleep }: Pick<JoinOptions, 'cluster' | 'joiner' | 'log' | 'sleep'>,

@@ -6,9 +6,15 @@ import { Socket } from 'node:net'
 
 const IDLE_MS = 30_000
 const INTERVAL_MS = 15_000
-/** Go sends 9. Older versions of Node.js always send 10. */
+/**
+ * Lost probes after which a connection is dropped. Go sends 9, but older versions of Node.js always
+ * send 10.
+ */
 const PROBES = 10
-/** Shorter than the fixed interval of one second, so that the kernel sends only one probe. */
+/**
+ * How long keep-alive stays enabled for one probe, ms. This is shorter than Node's fixed probe
+ * interval of one second, so that the kernel sends only one probe.
+ */
 const SLOT_MS = 250
 const SLOT_COUNT = INTERVAL_MS / SLOT_MS
 

@@ -1,6 +1,7 @@
 /**
  * A view keeps its whole buffer in memory: a slab, a frame, or what was read from a socket. A
- * structure that outlives a request and counts the length of its arrays takes them through here.
+ * structure that outlives a request, and accounts for its arrays by their length, must therefore
+ * pass them through `ownedBytes`.
  */
 
 /** V8 keeps arrays up to this size on its heap, until their `buffer` property is read. */

@@ -20,7 +20,7 @@ const BACKOFF_FACTOR = 1.6
 const JITTER = 0.2
 /** A connection that closes sooner, without any response, counts as a failed attempt. */
 const STABLE_MS = 1000
-/** An attempt that takes this long may have been held by an unhealthy member. */
+/** A connection attempt that takes this long may have been delayed by an unhealthy member. */
 const HELD_MS_MIN = 200
 /** For this long after such an attempt, other connections are preferred. */
 const PROBATION_MS = 250
@@ -210,8 +210,9 @@ export class Connection {
   #lose(session: ClientSession): void {
     if (this.#session !== session) return
     this.#session = undefined
-    // nginx closes a connection after 1,000 calls, which a busy client makes in under a second.
-    // A server that holds connections sets the pace itself, and expects the client back at once.
+    // A short session is a failure only if it got no response: nginx closes a connection after
+    // 1,000 calls, which a busy client makes in under a second. A server that delays connections
+    // sets the pace itself, and expects the client to reconnect at once.
     if (!session.hasResponded && !this.#wasHeld && monotonicMs() - this.#readyAtMs < STABLE_MS) {
       this.#fail(new DialError('the server hung up'))
       return

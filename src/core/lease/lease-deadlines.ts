@@ -41,9 +41,9 @@ export class LeaseDeadlines {
   }
 
   /**
-   * Resets all deadlines: each lease gets its remaining TTL plus `extendMs`. If there are many,
-   * expiries are postponed just enough that no second has more than can be revoked. Linear in the
-   * number of leases, because they enter the heaps in order.
+   * Resets all deadlines: each lease gets its remaining TTL plus `extendMs`. If there are many
+   * leases, expiries are postponed just enough that no more leases expire in one second than can be
+   * revoked. The cost is linear in the number of leases, because they enter the heaps in order.
    */
   begin(leases: Iterable<Lease>, options: Readonly<{ extendMs: number; nowMs: number }>): void {
     const { extendMs, nowMs } = options

@@ -21,8 +21,9 @@ interface DryRunResult {
 }
 
 /**
- * Whether a client's request, which a member of etcd may propose, would leave no voter. Such an
- * entry is skipped. Those of `--force-new-cluster` have no request id, and startup checks them.
+ * Whether a client's request would remove the last voter. A member that runs etcd may propose such
+ * an entry, and it is skipped. The entries of `--force-new-cluster` have no request id, and are
+ * checked at startup instead.
  */
 export function removesLastVoter(change: ConfChange, voters: readonly MemberId[]): boolean {
   const isRequestedRemoval = change.type === 'ConfChangeRemoveNode' && change.id !== 0n

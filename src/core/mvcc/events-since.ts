@@ -15,10 +15,10 @@ export interface EventsWanted {
   readonly to: number
   /** The `nextSub` of an earlier read, to continue within revision `from`. Default 0. */
   readonly fromSub?: number
-  /** These two limits never split a revision. */
+  /** `revisionsMax` and `bytesMax` never split a revision. */
   readonly revisionsMax: number
   readonly bytesMax?: number
-  /** This limit does. Default: none. */
+  /** Maximum number of events, which can split a revision. Default: no limit. */
   readonly eventsMax?: number
 }
 

@@ -72,7 +72,8 @@ export class LiveBytes {
   }
 
   /**
-   * Measures [start, end), with `end` as in RangeQuery. Begins no key after `rowsMax` rows.
+   * Measures the range [start, end), with `end` as in RangeQuery. Once it has visited `rowsMax`
+   * rows, it does not start on another key.
    */
   within(start: string, end: string, rowsMax: number): LiveRange {
     const { index } = this.#state

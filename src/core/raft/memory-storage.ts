@@ -244,7 +244,7 @@ export class MemoryStorage implements RaftStorage {
       this.#chunks.push(last)
     }
     this.#count = count
-    // What remains of the run may be a small part of its buffer.
+    // The entries that remain of the run may fill only a small part of its buffer.
     this.#runBytes = 0
     this.#endRun()
     this.#runBuffer = undefined

@@ -130,7 +130,8 @@ const scalarOf = (json: JsonReader, share?: OnLongString): unknown =>
 function closeNode(node: OpenNode): TreeNode {
   const { path, createdIndex, modifiedIndex, value, expiry, children } = node
   return new TreeNode({
-    // Slices share the characters of one path. Separate strings would take quadratic memory.
+    // A directory's path is a slice of its child's path, so both share their characters. Separate
+    // strings would take quadratic memory in a deep tree.
     path: children?.[0]?.path.slice(0, path.length) ?? path,
     createdIndex,
     modifiedIndex,

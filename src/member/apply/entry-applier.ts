@@ -251,7 +251,8 @@ export class EntryApplier {
     const { state } = this.#options.current
     const { membership, membershipRows, store, v2 } = state
     const id = requestId(change.id)
-    // An offline replay does not follow the Raft configuration, so the membership must agree.
+    // An offline replay does not update the Raft configuration, so the voters of the membership
+    // must show the same result.
     const voterLists = [this.#options.current.confState.voters, membership.votingMemberIds()]
     const verdict = voterLists.every((voters) => removesLastVoter(change, voters))
       ? LAST_VOTER

@@ -59,8 +59,8 @@ export class BackendMaintenance {
   }
 
   /**
-   * Merges segments after each compaction, once for what a restart or a snapshot has left, and when
-   * redundant data is corrupt.
+   * Merges segments on three occasions: after each compaction, once after a restart or a snapshot
+   * for the garbage that it has left, and when redundant data is corrupt.
    */
   #maybeReclaim(): void {
     const { backend, store } = this.#options.current.state

@@ -140,7 +140,10 @@ export class LeadershipTransfer {
     next('UNHEALTHY_CLUSTER')
   }
 
-  /** The best untried voter, and among equals the one connected longest; undefined if none is. */
+  /**
+   * The best voter that has not been tried; among equally good voters, the one that has been
+   * connected longest. Undefined if no such voter is connected.
+   */
   #bestTarget(tried: readonly MemberId[]): MemberId | undefined {
     const { id: ownId, network, priorities } = this.#options
     const { state } = this.#options.current

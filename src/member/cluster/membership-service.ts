@@ -124,7 +124,8 @@ export class MembershipService {
 
   #refusalToRemove(id: MemberId): ErrorCode | undefined {
     const membership = this.#options.current.state.membership
-    // Members of etcd and of earlier releases would crash on that entry, and on every restart.
+    // Never propose to remove the last voter. Members that run etcd or an earlier release would
+    // crash on that entry, and again on every restart.
     const voters = membership.votingMemberIds()
     if (voters.length === 1 && voters[0] === id) return 'NOT_ENOUGH_STARTED_MEMBERS'
     const isChecked =

@@ -10,11 +10,17 @@ import type { MemberHealth } from './member-health.js'
 import type { SlowDiskDetector } from './slow-disk-detector.js'
 import type { SpaceMonitor } from './space-monitor.js'
 
-/** For this long after a handover, a member that leads again is reluctant to hand over, ms. */
+/**
+ * The cooldown after a handover, ms. During it, a member that leads again hands over only for a
+ * severe fault.
+ */
 const HANDOVER_COOLDOWN_MS = 5 * 60_000
 /** During the cooldown, a disk stall must last this many further election timeouts. */
 const COOLDOWN_STALL_TIMEOUTS = 4
-/** Election timeouts between two attempts. Raft accepts no proposals during the first of them. */
+/**
+ * Election timeouts between two attempts to hand over. Raft accepts no proposals during the first
+ * election timeout of an attempt.
+ */
 const RETRY_TIMEOUTS = 3
 
 type Reason = 'disk_full' | 'disk_stalled' | 'disk_slow' | 'apply_lag'
@@ -35,9 +41,10 @@ interface LeaderHandoverOptions
 
 /**
  * Transfers leadership away from a member whose disk hangs, is nearly full, or is much slower than
- * its followers'. Such a leader still sends heartbeats, so no follower would replace it. The
- * cooldown keeps leadership from flapping if the trouble follows the leader, or hits each member in
- * turn. A nearly full disk needs none, because no follower that is low takes over.
+ * its followers' disks. Such a leader still sends heartbeats, so no follower would replace it. The
+ * cooldown keeps leadership from flapping if the fault follows the leader, or hits each member in
+ * turn. A nearly full disk needs no cooldown, because leadership never goes to a follower that is
+ * low on space.
  */
 export class LeaderHandover {
   readonly #options: LeaderHandoverOptions
@@ -70,7 +77,8 @@ export class LeaderHandover {
     const isCoolingDown = sinceMs < HANDOVER_COOLDOWN_MS
     const stalledTicksMax = isCoolingDown ? COOLDOWN_STALL_TIMEOUTS * settings.electionTicks : 0
     if (this.#options.space?.isLow && this.#handOver('disk_full', nowMs)) return
-    // The followers commit nothing on their own while one of them needs a snapshot from this disk.
+    // While a follower needs a snapshot from this hung disk, the followers cannot commit on their
+    // own, so the stall is not detected by comparing with them.
     const blocksQuorum = health.isDiskHung && this.#hasQuorumWithoutSelf()
     if (this.#stalledTicks > stalledTicksMax || blocksQuorum) this.#handOver('disk_stalled', nowMs)
     else if (isSlow && !isCoolingDown) this.#handOver('disk_slow', nowMs)

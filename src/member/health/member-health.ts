@@ -49,10 +49,13 @@ export class MemberHealth {
   readonly #heardTicks = new Map<MemberId, number>()
   readonly #tickListeners: (() => void)[] = []
   #ticks = 0
-  /** When a leader, or as a leader a quorum, was last heard, and how long that contact is valid. */
+  /**
+   * The tick at which this member last heard from a leader, or, if it leads, from a quorum. That
+   * contact is valid for `#silenceTicksMax` ticks.
+   */
   #contactTick = 0
   #silenceTicksMax: number
-  /** Above the local commit index while this member is catching up. */
+  /** The leader's commit index. It is above the local one while this member is catching up. */
   #leaderCommit = 0
   /** The index of the last snapshot that began to arrive. */
   #snapshotIndex = 0
@@ -119,7 +122,10 @@ export class MemberHealth {
     if (commit > this.#leaderCommit) this.#leaderCommit = commit
   }
 
-  /** A snapshot begins to arrive. Until then, a member that far behind learns no commit index. */
+  /**
+   * Call this when a snapshot begins to arrive. Until then, a member that is so far behind does not
+   * learn the leader's commit index.
+   */
   onSnapshotOffered(index: LogIndex): void {
     this.#snapshotIndex = index
   }

@@ -14,7 +14,10 @@ import type { Leadership } from '../raft/leadership.js'
 const COPIES = 2
 /** Below this multiple of the low-space threshold, every write measures the free space. */
 const NEAR_FACTOR = 8
-/** Above it, the free space is measured at this interval, to save CPU time on an idle member. */
+/**
+ * Above that level, the free space is measured only at this interval, to save CPU time on an idle
+ * member.
+ */
 const AMPLE_TICKS = 5
 /** A follower with a full disk accepts entries for this long, so that its requests can finish. */
 const GRACE_TICKS = 5
@@ -22,7 +25,7 @@ const GRACE_TICKS = 5
 const ENTRY_MARGIN_SHARE = 1 / 4
 /** Election timeouts between a snapshot that did not fit and the next attempt. */
 const SNAPSHOT_BACKOFF_TIMEOUTS = 10
-/** Larger snapshot budgets are reported as this, which also stands for an unknown one. */
+/** Larger snapshot budgets are reported as this value, which also stands for an unknown budget. */
 const BUDGET_BYTES_MAX = 2 ** 40
 
 /** `unknown`: the member reports nothing, like etcd and releases before 0.11.0. */
@@ -127,8 +130,9 @@ export class SpaceMonitor {
     if (!leadership.isLeader && voters.length > 1)
       return this.#heartbeat.rejectsGrowth && this.#isRecent(this.#heartbeat.tick)
     const ownSpace = this.isLow ? 'low' : 'ample'
-    // Voters of unknown space may well form a quorum, and a leader that is low hands over to one.
-    // If it still leads when it reaches its headroom, it needs evidence to accept more.
+    // Voters whose space is unknown may well form a quorum, and a leader that is low on space hands
+    // over to one of them. If it still leads when it reaches its headroom, it accepts more writes
+    // only if a quorum has reported free space.
     const reliesOnUnknown = this.#fullSinceTick === undefined && !this.#options.space.isWaiting
     let lowCount = 0
     let usableCount = 0
@@ -282,11 +286,13 @@ export class SpaceMonitor {
     const { freeBytes, isOutOfInodes } = space.measure()
     const { headroomBytes, lowBytes } = space
     const availableBytes = freeBytes - this.#owedBytes
-    // A merge is no reason to turn writes away: it stops if they need its space.
+    // The space that a merge holds counts as free, because the merge stops if writes need that
+    // space.
     const claimableBytes = availableBytes + space.borrowedBytes
     if (availableBytes >= 2 * headroomBytes) this.#fullSinceTick = undefined
     else if (claimableBytes < headroomBytes) this.#fullSinceTick ??= this.#ticks
-    // Rounded, because the peer transport encodes equal heartbeats only once.
+    // Round the budget so that heartbeats stay equal: the peer transport encodes equal heartbeats
+    // only once.
     const stepBytes = Math.ceil(headroomBytes / 4) || 1
     const budgetBytes = Math.min(space.snapshotBudgetBytes(), BUDGET_BYTES_MAX)
     const isBackingOff = this.#ticks < this.#snapshotBackoffEndTick

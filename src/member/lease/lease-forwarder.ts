@@ -13,8 +13,9 @@ export const BATCH_LEASES_MAX = 1000
 export const BATCH_CALLS_MAX = 8
 export const SINGLE_CALLS_MAX = 128
 /**
- * Pending requests outlive their cancelled calls, so they have their own memory reservations. The
- * first ones need none, which keeps leases alive while other clients have exhausted the budget.
+ * The number of pending requests that need no memory reservation, which keeps leases alive while
+ * other clients have exhausted the budget. Further requests have their own reservations, because
+ * they outlive their cancelled calls.
  */
 export const UNRESERVED_REQUESTS = 1000
 const REQUEST_BYTES = 1024
@@ -61,7 +62,10 @@ export interface LeaseForwarderOptions
   extends Pick<MemberOptions, 'clock' | 'leaderCalls' | 'memoryBudget' | 'scheduler' | 'settings'> {
   readonly current: Pick<CurrentState, 'state'>
   readonly leadership: Pick<Leadership, 'isLeader' | 'leaderId'>
-  /** These two serve the pending requests if this member wins the election. */
+  /**
+   * `renewLocally` and `timeToLiveLocally` serve the pending requests if this member wins the
+   * election.
+   */
   readonly renewLocally: (id: LeaseId, done: KeepAliveDone) => void
   readonly timeToLiveLocally: (id: LeaseId, withKeys: boolean, done: TimeToLiveDone) => void
 }

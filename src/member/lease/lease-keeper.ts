@@ -142,7 +142,8 @@ export class LeaseKeeper {
 
   /**
    * Whether a request for this lease must wait for `confirmLeadership`. A client gives up a lease
-   * that is reported missing, but its grant may be unapplied, or known only to a successor.
+   * that is reported as missing, so a leader must not report that too early: the lease's grant may
+   * not be applied yet, or may be known only to a newer leader.
    */
   mustConfirm(id: LeaseId): boolean {
     const { current, leadership } = this.#options

@@ -62,7 +62,8 @@ export class FastFailover {
       Math.max(staggerMsMin, STAGGER_ROUND_TRIPS * roundTripMs),
       STAGGER_TIMEOUTS_MAX * settings.electionTimeoutMs,
     )
-    // The first voter would lose its turn if the others had not noticed the failure yet.
+    // Delay the first voter's campaign too, because it would fail if the other voters had not
+    // noticed the leader's failure yet.
     const firstMs = priorities.rank !== undefined || staggerMs > staggerMsMin ? staggerMs / 2 : 0
     const roundMs = candidates.length * staggerMs
     const rounds = Math.ceil(settings.electionTimeoutMs / roundMs)

@@ -46,7 +46,7 @@ export class LeaderPriorities {
   readonly #reports = new Map<MemberId, Report>()
   /** As a leader: the other voters in the order of their campaigns; empty to use their ids. */
   #successors: readonly MemberId[] = []
-  /** As a follower: its place in that order, or -1. */
+  /** As a follower: this member's position in that order, or -1. */
   #rank = -1
   /** The targets of the `move-leader` calls in flight. */
   readonly #movingTo = new Set<MemberId>()
@@ -60,7 +60,10 @@ export class LeaderPriorities {
     this.#timeoutUnits = Math.ceil(options.settings.electionTimeoutMs / TIMEOUT_UNIT_MS)
   }
 
-  /** This member's place among the campaigns of a failover, if its leader has assigned one. */
+  /**
+   * This member's position in the order of campaigns after a failover, if its leader has assigned
+   * one.
+   */
   get rank(): number | undefined {
     return this.#rank < 0 ? undefined : this.#rank
   }
@@ -175,7 +178,8 @@ export class LeaderPriorities {
     if (type === 'MsgHeartbeat') {
       this.#rank = index - 1
       if (logTerm === this.priorityOf(from)) return
-      // If this leader fails, its successor can tell that the preferred member is missing.
+      // Remember the leader's priority. If the leader fails and this member succeeds it, this
+      // member can then tell that the preferred member is missing.
       this.#reports.set(from, {
         hasPriority: true,
         priority: logTerm,

@@ -30,7 +30,11 @@ export class DivergedLog extends Error {
   }
 }
 
-/** `etcdutl export` may rewrite a request for an older etcd. It keeps the id or drops it. */
+/**
+ * Whether two entries hold different requests. Different bytes are no proof, because
+ * `etcdutl export` may rewrite a request for an older etcd. It then keeps the request id, or drops
+ * it.
+ */
 export function areDifferent(one: Entry, other: Entry): boolean {
   if (Buffer.compare(one.data, other.data) === 0) return false
   if (one.type !== 'EntryNormal' || other.type !== 'EntryNormal') return true

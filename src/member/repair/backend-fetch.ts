@@ -63,7 +63,10 @@ export class BackendFetch {
     return !this.#isReceiving && goal.peerIds.every((id) => network.ignoresBackendRequests(id))
   }
 
-  /** Whether the fault has ended or changed. A transfer in progress is completed regardless. */
+  /**
+   * Whether the fetch is no longer needed, because the fault has ended or changed. A transfer in
+   * progress is completed regardless.
+   */
   isCancelled(): boolean {
     return !this.#isReceiving && !this.#options.goal.isNeeded()
   }

@@ -2,10 +2,16 @@ import type { Clock } from '../../ports/clock.js'
 
 /** The shortest pause between two inspections. */
 const PAUSE_MS_MIN = 1000
-/** A pause lasts this many times as long as the last inspection, because the member may vote. */
+/**
+ * A pause lasts this many times as long as the last inspection, so that the member has time to
+ * vote.
+ */
 const PAUSE_FACTOR = 9
 
-/** Inspects a member's files again and again while it waits for a repair: a fault may end. */
+/**
+ * Inspects a member's files repeatedly while it waits for a repair, because the fault may be
+ * temporary.
+ */
 export class FaultWatch {
   readonly #clock: Pick<Clock, 'monotonicMs'>
   readonly #findsFault: () => Promise<boolean>

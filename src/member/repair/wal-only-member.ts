@@ -25,7 +25,7 @@ const HANDLED: ReadonlySet<Message['type']> = new Set([
 ] as const)
 
 export type FetchOutcome =
-  /** The backend is staged. A member whose term was `term` knew it to be committed. */
+  /** The backend is staged. Its sender knew in `term` that the snapshot's entry was committed. */
   | Readonly<{ kind: 'staged'; snapshot: Snapshot; term: Term; from: MemberId }>
   /** All peers run etcd or an earlier release. */
   | Readonly<{ kind: 'unsupported' }>
@@ -69,7 +69,10 @@ export class WalOnlyMember<Network extends PeerNetwork> implements PeerEvents {
   readonly #node: RawNode
   readonly #loop: RaftLoop
   readonly #fetch: BackendFetch
-  /** The member loads its backlog into memory when it resumes, so the same limit applies. */
+  /**
+   * The limit for entries that are appended but not applied. The member loads this backlog into
+   * memory when it resumes, so the limit of the in-memory Raft log applies.
+   */
   readonly #backlogBytesMax: number
   #isStopped = false
 
@@ -147,7 +150,10 @@ export class WalOnlyMember<Network extends PeerNetwork> implements PeerEvents {
     this.#loop.follow()
   }
 
-  /** Any snapshot will do: a requested one, or the leader's for a follower that lags. */
+  /**
+   * Accepts any snapshot: one that this member has requested, or one that the leader sends to a
+   * lagging follower.
+   */
   async receiveSnapshot(message: Message, body: AsyncIterable<Uint8Array>): Promise<void> {
     const { from, snapshot, term } = message
     if (this.#isStopped || snapshot === undefined) throw new Error('raft: stopped')

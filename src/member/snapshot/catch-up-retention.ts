@@ -5,7 +5,10 @@ import type { RetentionSizes } from '../member-settings.js'
 
 /** Entries are no longer retained for a follower that has not responded for this long, ms. */
 const SILENCE_MS_MAX = 30_000
-/** Nor beyond this number, because a small entry takes more memory than its payload. */
+/**
+ * The maximum number of retained entries. A limit in bytes is not enough, because a small entry
+ * takes more memory than its payload.
+ */
 const RETENTION_SIZES: RetentionSizes = { entriesMax: 1_000_000 }
 /** Interval between polls of the followers' progress, ms. */
 const POLL_MS = 100

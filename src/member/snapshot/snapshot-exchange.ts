@@ -64,7 +64,10 @@ export class SnapshotExchange {
     this.#options = options
   }
 
-  /** Sends the backend to a member that has lost its own, unless this one is unfit or busy. */
+  /**
+   * Sends the backend to a member that has lost its own, unless this member is busy, lags, or has a
+   * CORRUPT alarm.
+   */
   onBackendRequest({ from, to: self, index }: Message): void {
     const { current, loop, node } = this.#options
     const { alarms, membership } = current.state
@@ -122,7 +125,8 @@ export class SnapshotExchange {
         const requested = message.snapshot?.metadata.index ?? 0
         invariant(applied >= requested, 'a snapshot is at least as new as the one Raft asked for')
         taken = snapshots.capture(applied)
-        // The receiver adopts this term, which must not be older than the commitment of `applied`.
+        // The receiver adopts this term, which must not be older than the term in which the entry
+        // `applied` was committed.
         if (isRequestedSnapshot(message)) sent = { ...message, term: node.term }
         node.reportSnapshotIndex(message.to, applied)
         snapshots.catchingUp.add(message.to, applied)

@@ -22,9 +22,15 @@ export const UNSAVED_BYTES_MAX = 32 * 1024 ** 2
  * A large v2 store makes snapshots large, so the payload may grow to this multiple of their size.
  */
 const LOG_PER_SNAPSHOT = 4
-/** Caps that payload at this multiple of `logBytesMax`, as a restart holds it in memory. */
+/**
+ * The payload since the last snapshot is capped at this multiple of `logBytesMax`, because a
+ * restart holds that payload in memory.
+ */
 const UNSAVED_SHARE = 1.5
-/** A large snapshot takes seconds to save. Meanwhile the payload may grow to this multiple. */
+/**
+ * A large snapshot takes seconds to save. Meanwhile the payload may grow to this multiple of
+ * `logBytesMax`.
+ */
 const UNSAVED_SHARE_MAX = 2 * UNSAVED_SHARE
 
 /** The membership and the v2 store as of one entry. Later entries do not change it. */

@@ -35,5 +35,8 @@ export class CatchUpOrder {
   }
 }
 
-/** The newest position, the oldest, and the first watcher regardless of its position. */
+/**
+ * Where reads start in rotation: at the newest position, at the oldest position, and at the first
+ * watcher regardless of its position.
+ */
 const DIRECTIONS = [1, -1, 0] as const

@@ -280,7 +280,10 @@ export class CatchUp {
     else this.#endRead(batch)
   }
 
-  /** Whether a watcher gains nothing from the reads so far, which have reached `nextRevision`. */
+  /**
+   * Whether any unsynced watcher gains nothing from the reads so far, which have reached
+   * `nextRevision`.
+   */
   #isAnyWaiting(nextRevision: number): boolean {
     for (const watcher of this.#watchers.behind) {
       if (this.#reading?.has(watcher) !== true || watcher.nextRevision >= nextRevision) return true
@@ -393,7 +396,8 @@ export class CatchUp {
     let bytes = 0
     if (batch.hasLargeRevision) this.#kept = batch
     for (const group of batch.groups) {
-      // A group that the batch has not reached keeps its turn.
+      // Skip a group that the batch has not reached, so that its watchers keep their position in
+      // the queue.
       if (batch.nextOf(group) === group.from && group.from <= this.#revisionNow()) continue
       let content: EventContent | undefined
       for (const watcher of group.watchers) {

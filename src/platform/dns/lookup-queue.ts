@@ -40,7 +40,10 @@ export class LookupQueue {
     return pending as Promise<Result>
   }
 
-  /** Like `fresh`, but if that is slow and the previous lookup succeeded, returns its result. */
+  /**
+   * Like `fresh`, but if the lookup is slow and the previous one succeeded, returns the previous
+   * result.
+   */
   freshOrLast<Result>(name: string, lookup: () => Promise<Result>): Promise<Result> {
     const last = this.#last.get(name)?.result as Result | undefined
     const fresh = this.fresh(name, lookup)

@@ -106,7 +106,8 @@ export class SegmentDirectory implements SegmentFiles {
       done(error && this.#failure('create', id, error))
     }
     this.#inFlightCount++
-    // Not in the promise's job, where an exception of the caller would be a rejection.
+    // Call back outside the promise's job, where an exception of the caller would become a
+    // rejection.
     this.#create(id).then(
       () => setImmediate(end, undefined),
       (error: Error) => setImmediate(end, error),
@@ -175,7 +176,8 @@ export class SegmentDirectory implements SegmentFiles {
       this.#direct.read(this.pathOf(id), offset, bytes.subarray(0, length)).then(
         (count) => {
           at = count ?? 0
-          // Not in the promise's job, where an exception of the caller would be a rejection.
+          // Call back outside the promise's job, where an exception of the caller would become a
+          // rejection.
           setImmediate(() => (count === undefined ? readRest(descriptor, end) : end(undefined)))
         },
         (error: Error) => setImmediate(end, error),

@@ -78,7 +78,7 @@ export class PasswordQueue {
     const count = this.#countsByConnection.get(connection) ?? 0
     const requestBytes = caller?.requestBytes ?? job.password.length
     const bytes = PASSWORD_WAITER_BYTES + requestBytes
-    // One small request per connection always waits, so that a flood locks no other client out.
+    // Always admit one small request per connection, so that a flood cannot lock other clients out.
     if (count === 0 && requestBytes < PASSWORD_WAITER_BYTES) this.#budget.reserve('waiters', bytes)
     else if (!this.#budget.tryReserve('waiters', bytes)) {
       setImmediate(done, { kind: 'busy' })
@@ -111,7 +111,10 @@ export class PasswordQueue {
     for (const { done } of waiters) done(result)
   }
 
-  /** Fails a request whose caller has left. One whose job has started needs no place any more. */
+  /**
+   * Whether the request stays in the queue. It fails if its caller has left, and needs no position
+   * in the queue once its job has started.
+   */
   #staysQueued(waiter: Waiter): boolean {
     if (waiter.shared.isStarted) return false
     if (!isCallerGone(waiter.caller)) return true

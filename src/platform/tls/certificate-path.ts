@@ -79,7 +79,10 @@ export function verifyPath(presented: readonly Buffer[], options: PathOptions): 
   if (anchors.some((anchor) => anchor === leaf)) return checkChain([leaf], options)
 
   let checksLeft = SIGNATURE_CHECKS_MAX
-  /** A complete chain that was rejected explains more than an issuer that was. */
+  /**
+   * The problem of a complete chain that was rejected is more informative than that of a rejected
+   * issuer.
+   */
   let chainProblem: PathProblem | undefined
   let issuerProblem: PathProblem | undefined
   const extend = (chain: readonly Certificate[], last: Certificate): PathOutcome | undefined => {

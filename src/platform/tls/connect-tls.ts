@@ -9,8 +9,9 @@ import { systemCas } from './system-cas.js'
 import { Trust } from './trusted-cas.js'
 
 /**
- * The options for OpenSSL, and for a `secureContext` that is passed to `connectTls`. They trust no
- * CA, because Node.js hangs on a chain that it accepts if two trusted CAs have signed each other.
+ * The options for OpenSSL, and for a `secureContext` that is passed to `connectTls`. They make
+ * OpenSSL trust no CA, because Node.js hangs on an accepted chain if two trusted CAs have signed
+ * each other.
  */
 export const withoutCas = <Options extends Pick<ConnectionOptions, 'ca'>>(
   options: Options,

@@ -16,7 +16,10 @@ const DEFAULT_SUITES = [
 
 /** Allows RSA keys from 1,024 bits, as Go does. Since Node.js 24 the default requires 2,048. */
 const SECURITY_LEVEL = '@SECLEVEL=1'
-/** OpenSSL sets the level only together with a suite. This one needs a key that is never set. */
+/**
+ * OpenSSL sets the security level only together with a cipher suite. This suite is never
+ * negotiated, because it needs a pre-shared key that is never set.
+ */
 const UNUSABLE_SUITE = 'PSK-AES128-GCM-SHA256'
 
 /** OpenSSL's cipher list for Go's suite names; none = the default list. */

@@ -39,8 +39,9 @@ export function takeRootPassword(environment: NodeJS.ProcessEnv): string | undef
 }
 
 /**
- * For a start without a root password: throws if ALLOW_NONE_AUTHENTICATION forbids that. An
- * existing cluster may have authentication enabled and must stay available, so it gets a warning.
+ * Call this for a start without a root password. Throws if ALLOW_NONE_AUTHENTICATION forbids such a
+ * start. A member of an existing cluster only logs a warning, because that cluster may have
+ * authentication enabled, and must stay available.
  */
 export function checkMissingPassword(
   environment: NodeJS.ProcessEnv,

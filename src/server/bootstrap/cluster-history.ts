@@ -130,7 +130,10 @@ export class ClusterHistory implements LocalHistory {
     if (this.#mismatches.size > MISMATCHES_MAX) this.#mismatches.delete(oldest)
   }
 
-  /** The file has the id twice, because a wrong id would cut the member off from its peers. */
+  /**
+   * Reads the history id. The file has two copies of the id to detect corruption, because a wrong
+   * id would cut the member off from its peers.
+   */
   #load(): void {
     const { disk, log } = this.#options
     const [text, copy] = new TextDecoder().decode(disk.read(this.#path)).trim().split('\n')

@@ -127,7 +127,7 @@ export class ServerLifecycle<Run extends ServerRun, Damage> {
     let hasServed = false
     let failure: unknown
     do {
-      // The stack trace of the last error refers to the member that is being replaced.
+      // Drop the last error, because its stack trace retains the member that is being replaced.
       failure = undefined
       try {
         await this.#run.start()

@@ -13,7 +13,10 @@ export interface ProbeService {
   /** Responds to one request and closes the connection. */
   readonly respond: (socket: Socket) => void
   readonly isPlainAllowed: boolean
-  /** Starts a handshake for HTTP/1.1, and adds the result again. Undefined without TLS. */
+  /**
+   * Starts a TLS handshake for HTTP/1.1, and adds the decrypted socket as an early connection.
+   * Undefined without TLS.
+   */
   readonly decrypt: ((socket: Socket, head: Buffer) => void) | undefined
 }
 

@@ -24,9 +24,9 @@ const READ_CHECK = 'linearizable_read'
 const STARTUP_CHECKS = [READ_CHECK, 'non_learner']
 
 /**
- * The same for a server that may have no running member. It is then live but not ready, like a
- * member without a leader. Failures of `startupChecks` are not warnings until the check has passed
- * once.
+ * The source for health checks and metrics of a server that may have no running member. Such a
+ * server is live but not ready, like a member without a leader. A failure of one of the
+ * `startupChecks` is not logged as a warning until that check has passed once.
  */
 export function createEarlyOpsSource(
   { currentMember, inactiveReason = () => undefined }: ProbedServer,

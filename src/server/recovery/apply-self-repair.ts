@@ -85,7 +85,7 @@ export async function applySelfRepair(
   context: SelfRepairContext,
   repair: SelfRepair,
 ): Promise<Outcome> {
-  // One inspection may have met a passing fault.
+  // Inspect again, because the first inspection may have met a transient fault.
   const outcome = (await context.isStillNeeded()) ? await run(context, repair) : 'cancelled'
   if (outcome === 'cancelled') {
     const { code, problem } = context.failure
@@ -127,7 +127,10 @@ function countRepair(context: SelfRepairContext, repair: SelfRepair['kind']): vo
 const impossible = ({ failure }: SelfRepairContext, reason: string): RecoveryError =>
   new RecoveryError({ ...failure, problem: `${failure.problem}; ${reason}` })
 
-/** Counts the repair at its end, so that a start which completes an interrupted one counts once. */
+/**
+ * Rebuilds the backend. The repair is counted at its end, so that an interrupted repair that a
+ * later start completes counts only once.
+ */
 async function rebuild(context: SelfRepairContext, paths: readonly string[]): Promise<Outcome> {
   context.lock.releaseBackend()
   if (paths.length > 0) await setAsideForRebuild(context, paths)
@@ -136,7 +139,10 @@ async function rebuild(context: SelfRepairContext, paths: readonly string[]): Pr
   return 'repaired'
 }
 
-/** Left to the next plan, this import would be a second repair. */
+/**
+ * Imports the database file again, as part of this repair. If that were left to the next plan, it
+ * would count as a second repair.
+ */
 async function importAgain(context: SelfRepairContext): Promise<void> {
   const findings = await inspectDirectory(context, context.backends)
   const plan = planRecovery(findings, context.settings)
@@ -202,7 +208,10 @@ async function fetchBackend(context: SelfRepairContext, membership: Membership):
   }
 }
 
-/** Resolves to the WAL as it is now if the copy was corrupt and its sender may be the cause. */
+/**
+ * Fetches one backend. If the copy was corrupt and its sender may be the cause, resolves to the
+ * current state of the WAL, for another attempt.
+ */
 async function fetchOnce(
   context: SelfRepairContext,
   membership: Membership,
@@ -238,7 +247,8 @@ async function fetchOnce(
   const isContinued = isIntact && wal.kind === 'intact' && continues(context, wal, staged.position)
   const fields = { 'remote-peer-id': idToHex(outcome.from), 'snapshot-index': index }
   if (!isIntact) corruptCopies.set(outcome.from, (corruptCopies.get(outcome.from) ?? 0) + 1)
-  // Corrupt copies from several peers point to this member's disk, and must end the attempts.
+  // Corrupt copies from several peers indicate a fault of this member's disk. They count as
+  // repairs, so that the limit on repairs ends the attempts.
   if (isContinued || (!isIntact && corruptCopies.size > 1)) countRepair(context, 'fetch-backend')
   if (!isContinued) {
     log.warn('discarding a fetched backend that is corrupt or too old', fields)
@@ -296,7 +306,7 @@ async function installWithoutSnapshot(
   wal: IntactWal,
   name: string,
 ): Promise<void> {
-  // These would take precedence over it, or be in its way.
+  // Remove the other staged backends, which would take precedence over this one or be in its way.
   for (const corrupt of [stagedName(wal.record.index), INSTALLING])
     if (corrupt !== name) await promisedVoid((done) => engines.destroy(corrupt, done))
   await promisedVoid((done) => engines.rename(name, INSTALLING, done))

@@ -14,9 +14,11 @@ import type { RepairRecord } from './repair-history.js'
 
 /** A proven way to build the backend again with every write. */
 export interface Rebuild {
-  /** The database file that the WAL continues; undefined if the WAL has every change. */
+  /**
+   * The database file from which the WAL continues; undefined if the WAL alone has every change.
+   */
   readonly database: string | undefined
-  /** What must be out of the way first. */
+  /** The files and directories that must be set aside first. */
   readonly paths: readonly string[]
 }
 
@@ -48,15 +50,20 @@ export interface Findings extends DataPaths, RollbackFindings {
   readonly newestSnapshot: WalPosition | undefined
   /** The paths of the snapshot files that are newer than the end of an intact WAL. */
   readonly laterSnapshots: readonly string[]
-  /** What files other than the WAL and an intact backend prove. */
+  /** How far the member had come, according to files other than the WAL and an intact backend. */
   readonly progress: Progress | undefined
   /** Received backends that no snapshot record refers to yet, and that are corrupt. */
   readonly corruptStaged: readonly string[]
   /** What to delete first; undefined unless the disk is low on space. */
   readonly expendable?: Expendable | undefined
-  /** The entries from the backend to the WAL's snapshot, if it is behind and the WAL has them. */
+  /**
+   * The entries between the backend and the WAL's snapshot, if the backend is behind that snapshot
+   * and the WAL has them.
+   */
   readonly catchUp: readonly Entry[] | undefined
-  /** Looked for only if the backend is missing, corrupt or behind. */
+  /**
+   * How to rebuild the backend. It is determined only if the backend is missing, corrupt or behind.
+   */
   readonly rebuild: Rebuild | undefined
   /**
    * If a restored `member/` was copied over an older one: what remains of the older one. Empty if

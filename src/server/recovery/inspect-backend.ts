@@ -45,7 +45,10 @@ export interface EngineFindings {
   readonly position: BackendPosition
   /** Why the repairs drop batches; undefined if they drop none. */
   readonly damage: string | undefined
-  /** Whether the dropped batches remain from before an older copy was unpacked here. */
+  /**
+   * Whether the dropped batches are left over from before an older copy was unpacked over this
+   * directory.
+   */
   readonly isOverlaid?: boolean
   /** The last entry that is known to have been applied, including the dropped batches. */
   readonly newestIndex: LogIndex

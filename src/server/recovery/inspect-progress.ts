@@ -31,7 +31,8 @@ export async function findProgress(
   const { backend, engine, names } = found
   // The other files may remain from before a restore.
   if (importsNewDatabase({ dataDir: location.dataDir, backend })) return undefined
-  // The file of a received snapshot is saved before its WAL record, and after its backend.
+  // A received snapshot's file is saved after its backend, but before its WAL record. During a
+  // transfer, the file therefore proves nothing about the WAL.
   const wasReceiving = names.some((name) => name === RECEIVING || stagedIndex(name) !== undefined)
   const proofs = wasReceiving ? [] : snapshotsAfter(location, 0).slice(0, 1)
   if (engine !== undefined && (backend.kind !== 'engine' || backend.damage !== undefined)) {
@@ -42,7 +43,8 @@ export async function findProgress(
       await files.close()
     }
   }
-  // This file outlasts a restore into the same directory, so it must not stop a usable backend.
+  // This file survives a restore into the same directory, so it counts only if there is no usable
+  // backend.
   if (backend.kind !== 'engine' && names.includes(ARCHIVE_POSITION)) {
     const path = memberPath(location, ARCHIVE_POSITION)
     proofs.push({ index: readPosition(path)?.last ?? 0, path })

@@ -56,7 +56,8 @@ export function findStalePaths(
   if (wal.kind !== 'intact' || backend.kind !== 'engine' || backend.unmigrated !== undefined)
     return undefined
   if (unusedRestore({ ...location, walDir: memberPath(location, 'wal') }) !== undefined) return []
-  // The output of an export or a backup: the WAL continues the database file, but not the backend.
+  // Detect the output of an export or a backup, whose WAL continues from the database file but not
+  // from the backend.
   const isContinued = index >= wal.record.index && index <= wal.lastIndex
   return isContinued && backend.position.index > wal.lastIndex ? stale : undefined
 }

@@ -108,7 +108,7 @@ export function* intactSnapshots(
   corrupt: CorruptFile[],
 ): Generator<Candidate> {
   const disk = retrying(location.disk)
-  // The spare is small, and is overwritten in place.
+  // Read the spare snapshot whole, because it is small, and is overwritten in place.
   const sparePath = memberPath(location, SPARE_SNAPSHOT)
   const readWhole = (path: string): LargeSnapshot => decodeSnapshotFile(disk.read(path))
   const read = (path: string, skipped: CorruptFile[]): LargeSnapshot | undefined => {
@@ -163,7 +163,7 @@ function readFromNewest(location: DataLocation, candidates: Iterable<Candidate>)
       try {
         return { ...readFrom(location, from), ...candidate }
       } catch (error) {
-        // A crash can come between a snapshot file and its record.
+        // A snapshot file may lack its WAL record, if the member crashed between writing the two.
         if (!(error instanceof WalError) || hasSnapshotRecord(files, from)) throw error
       }
     }

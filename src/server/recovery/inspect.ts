@@ -68,7 +68,8 @@ async function inspect(
   const snapshotIndex = wal.kind === 'intact' ? wal.record.index : ZERO_INDEX
   // A received backend takes the place of the live one once the WAL has its snapshot record.
   const engine = [stagedName(snapshotIndex), INSTALLING, LIVE].find((one) => engines.includes(one))
-  // Other damage cannot be checked again. LevelDB may have given a corrupt table a new checksum.
+  // Damage that a running member reported outside a segment cannot be checked again, because
+  // LevelDB may have rewritten a corrupt table with a new checksum.
   const backend: BackendFindings =
     damage?.part === 'backend' && damage.segment === undefined
       ? { kind: 'corrupt', problem: damage.problem }
@@ -110,7 +111,10 @@ async function inspectImportSource(
   return location.disk.stat(path) === undefined ? { kind: 'missing' } : inspectDatabase(path)
 }
 
-/** The member installs such a backend unverified if the leader sends the same snapshot again. */
+/**
+ * The staged backends that are corrupt. If the leader sent the same snapshot again, the member
+ * would install such a backend without verifying it.
+ */
 async function findCorruptStaged(
   backends: BackendDirectories,
   snapshotIndex: LogIndex,

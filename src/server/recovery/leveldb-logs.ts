@@ -53,7 +53,8 @@ export function findLogs(
     const linkBytes = disk.stat(link)?.bytes ?? -1
     let source = linkBytes < 0 ? undefined : link
     if (kind === 'directory') {
-      // Both are prefixes of one log. Going through the link makes the repair crash-safe.
+      // The link and the file in the directory are prefixes of the same log, so use the longer one.
+      // Renaming it to the link first makes the repair crash-safe.
       if ((disk.stat(inner)?.bytes ?? -1) > linkBytes) {
         source = inner
         repairs.push({ kind: 'rename', path: inner, to: link })

@@ -272,13 +272,17 @@ const onFiles = (files: readonly FileRepair[], engine?: string): readonly Repair
   files.length === 0 ? [] : [{ kind: 'repair-files', files, ...(engine && { engine }) }]
 
 /**
- * Snapshot files that the WAL does not reach. Once the received backend that explains such a file
- * is gone, the file would be taken as proof that the WAL has lost entries.
+ * Sets aside the snapshot files that are newer than the end of the WAL. Once the received backend
+ * that explains such a file is gone, the file would be taken as proof that the WAL has lost
+ * entries.
  */
 export const laterSnapshotRepairs = ({ laterSnapshots }: Findings): readonly Repair[] =>
   onFiles(laterSnapshots.map(setAside))
 
-/** These precede every repair that writes data, because it needs free space, as LevelDB does. */
+/**
+ * The repairs that free disk space. They precede every repair that writes data, because such
+ * repairs need free space, as LevelDB does.
+ */
 function spaceRepairs({ expendable }: Findings): readonly Repair[] {
   const { paths = [], backends = [] } = expendable ?? {}
   if (paths.length + backends.length === 0) return []
@@ -307,7 +311,8 @@ function leftoverRepairs(findings: Findings, settings: PlanSettings): readonly R
 function backendRepairs({ findings, settings, wal }: Comparison): readonly Repair[] {
   const { backend } = findings
   const repairs = [...leftoverRepairs(findings, settings)]
-  // This is no self-repair: etcd does the same, and the advice `move-away` relies on it.
+  // Building a missing backend from the WAL does not count as a self-repair: etcd does the same,
+  // and the advice `move-away` relies on it.
   if (backend.kind === 'missing' && wal.entries.some(({ type }) => type === 'EntryNormal'))
     repairs.push(warn('there is no backend; building it from the WAL'))
   if (backend.kind === 'database') {

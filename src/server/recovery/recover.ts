@@ -48,7 +48,8 @@ export async function recover(
   settings: PlanSettings,
   { beforeApply, damage: found, onSelfRepair }: RecoveryOptions = {},
 ): Promise<StartPoint | undefined> {
-  // A self-repair is counted, and the plan limits their number. Otherwise the files have changed.
+  // This loop ends: each self-repair is counted, and the plan limits their number. An iteration
+  // without a self-repair repeats only if the files have changed.
   for (let damage = found, isRetry = false; ; ) {
     const lock = lockDirectory(ports)
     try {
@@ -71,7 +72,8 @@ export async function recover(
         return planSelfRepair(now.plan, now.findings, settings).kind === repair.kind
       }
       const context = { ...ports, lock, findings, settings, failure: plan, isRetry, isStillNeeded }
-      // After a restore, the other members may be waiting for this one in the same way.
+      // Limit the wait for a quorum, because after a restore the other members may be waiting for
+      // this member in the same way.
       const mayResume = damage?.part === 'wal' && pendingRollback(findings, settings) !== undefined
       const isWaitLimited = mayResume || isOverlaid(findings)
       const outcome = await applySelfRepair({ ...context, isWaitLimited }, repair)
@@ -116,7 +118,8 @@ async function applyAndOpen(
   beforeApply: BeforeApply | undefined,
 ): Promise<StartPoint | undefined> {
   const { backend } = findings
-  // An unfinished copy takes space until the migration removes it and checks again.
+  // Skip the check if an unfinished copy takes space. The migration removes that copy, and then
+  // checks the space itself.
   if (backend.kind === 'engine' && backend.unmigrated && ports.backends.names().length === 1) {
     await assertMigrationFits(backend.unmigrated, ports.engines.freeBytes())
   }

@@ -14,7 +14,10 @@ import { buildEngine, installPending } from './open-engine.js'
 import { promised, promisedVoid, settled } from './promised.js'
 import { readStored, UnreadableStore } from './unreadable-store.js'
 
-/** No copy needs this multiple of the old size. With less free space, the rows are measured. */
+/**
+ * The migrated copy is always smaller than this multiple of the old backend. Only with less free
+ * space than that are the rows measured.
+ */
 const AMPLE_SPACE_FACTOR = 3
 /** A record's prefix, and the numbers of its entry in the key index. */
 const ROW_OVERHEAD_BYTES = 48

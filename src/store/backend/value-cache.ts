@@ -1,6 +1,9 @@
 import { SLAB_BYTES } from '../../base/bytes/slab.js'
 
-/** Revisions with a larger sub revision are not cached, because the key packs main and sub. */
+/**
+ * Rows with a sub revision of this or more are not cached, because the cache key packs the main and
+ * the sub revision into one number.
+ */
 const SUBS = 1024
 const MAIN_MAX = Number.MAX_SAFE_INTEGER / SUBS
 /** Reading a larger value from the page cache costs little compared with sending it. */

@@ -35,7 +35,7 @@ export class SpareSnapshot {
       try {
         file.close()
       } catch {
-        // The checksum tells whether the file can be used.
+        // Ignore the failure: the checksum tells a reader whether the file can be used.
       }
       done(failure)
     })

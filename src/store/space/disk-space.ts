@@ -10,7 +10,7 @@ import { tryAllocation } from './trial-allocation.js'
 /** Shares of the headroom that a merge and a backend batch must leave free. */
 const MERGE_MARGIN_SHARE = 1 / 2
 const WRITE_MARGIN_SHARE = 1 / 16
-/** A merge counts as free space for this many ticks after its last write. */
+/** The space that a merge holds counts as free for this many ticks after the merge's last write. */
 const BORROWED_TICKS = 10
 /** Ticks between two trial allocations. */
 const TRIAL_TICKS = 20
@@ -36,11 +36,17 @@ export class DiskSpace implements SpaceGate {
   readonly #options: DiskSpaceOptions
   readonly #reserve: ReserveFile
   #isRunning = false
-  /** Run at the next tick. Bounded by the writes in flight: the WAL's, a snapshot's and a batch. */
+  /**
+   * The writes to retry at the next tick. Their number is bounded by the writes in flight: those of
+   * the WAL, of a snapshot and of a backend batch.
+   */
   readonly #retries: (() => void)[] = []
   #waitingCount = 0
   #borrowed = { bytes: 0, ticksLeft: 0 }
-  /** What the last trial allocation or failed write has shown. Infinite while the report holds. */
+  /**
+   * The free space according to the last trial allocation or failed write. It is infinite while
+   * nothing contradicts the file system's report.
+   */
   #provenBytes = Number.POSITIVE_INFINITY
   #trialTicksLeft = 0
   /** Settles when the trial allocation in flight has ended. */
@@ -104,12 +110,16 @@ export class DiskSpace implements SpaceGate {
     this.#reserve.grow(this.headroomBytes, () => this.#onNoSpace())
   }
 
-  /** A trial would take the space of a merge, so it waits for the merge's end. */
+  /**
+   * Starts a trial allocation if one is due. It waits for a merge to finish, because it would take
+   * the merge's space.
+   */
   #maybeStartTrial(): void {
     if (this.#trial !== undefined || --this.#trialTicksLeft > 0 || this.borrowedBytes > 0) return
     const { disk, memberDirectory } = this.#options
     this.#trialTicksLeft = TRIAL_TICKS
-    // Enough to accept all writes again, but not the last space that the file system reports.
+    // Try enough bytes to accept all writes again, but leave the headroom of the space that the
+    // file system reports.
     const reportedBytes = disk.usage(memberDirectory).freeBytes - this.headroomBytes
     const bytesMax = Math.max(0, Math.min(this.lowBytes + 2 * this.headroomBytes, reportedBytes))
     let onEnded = (): void => undefined

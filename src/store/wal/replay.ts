@@ -124,11 +124,16 @@ const STATE_BYTES_MAX = 33
 /** No term or index gets this large, whereas almost every member id is larger. */
 const COUNTER_MAX = 2 ** 48
 
-/** Whether this is a hard state with a corrupt record type: its vote then reads as the term. */
+/**
+ * Whether this entry is really a hard state whose record type is corrupt. The vote of that hard
+ * state then reads as the entry's term.
+ */
 const isMistypedState = ({ type, term, data }: Entry): boolean =>
   type !== 'EntryNormal' && data.length === 0 && (term === 0 || term > COUNTER_MAX)
 
-/** Whether this is a normal entry or the metadata with a corrupt record type. */
+/**
+ * Whether this hard state is really a normal entry or the metadata, whose record type is corrupt.
+ */
 const isImpossibleState = ({ term, vote }: HardState): boolean =>
   term > COUNTER_MAX || (term === 0 && vote !== 0n)
 

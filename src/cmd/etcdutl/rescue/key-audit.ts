@@ -163,7 +163,10 @@ export class KeyAudit {
       this.#historyStart = state.store.currentRevision
   }
 
-  /** Gives a key its most likely state. Returns whether it needs no further mention. */
+  /**
+   * Gives a key its most likely state. Returns true if that state is certain, so that the report
+   * need not list the key.
+   */
   #settle(key: string, write: LastWrite | undefined, lastGap: number): boolean {
     const stored = this.#get(key)
     if (write === undefined) return stored === undefined && !this.#suspects.has(key)
@@ -177,7 +180,8 @@ export class KeyAudit {
       put && stored
         ? put.lease === stored.lease && Buffer.compare(put.value, stored.value) === 0
         : !put && !stored
-    // The old cluster may have rejected the request, so this is no proof.
+    // Write the logged value. That state is still uncertain, because the old cluster may have
+    // rejected the request.
     if (!isSame) this.#write(key, put)
     // A skipped entry may have revoked the lease.
     return isSame && !(this.#hasSkippedEntries && put?.lease)

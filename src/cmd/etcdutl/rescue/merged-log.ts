@@ -33,7 +33,7 @@ export class MergedLog {
       ...survivors.map((one, at) => Math.max(one.commit, at === 0 ? one.end.index : 0)),
     )
     const complete = survivors.filter(({ isEndLost }) => !isEndLost)
-    // An earlier copy of a directory is complete too, but proves nothing.
+    // An earlier copy of a directory is complete too, but proves nothing about the end of the log.
     const current = complete.find(({ end }) => end.index >= this.end)
     this.isEndKnown =
       current !== undefined &&

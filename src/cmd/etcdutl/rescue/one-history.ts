@@ -41,7 +41,10 @@ function assertOneCluster(survivors: readonly Survivor[]): void {
   throw new CommandFailure(`the directories belong to different clusters: ${one}, ${other}`)
 }
 
-/** A directory without a WAL has no cluster id, so only its members can tell. */
+/**
+ * Throws if the directories belong to different clusters, judging by their members. A directory
+ * without a WAL has no cluster id to compare.
+ */
 function assertRelated(survivors: readonly Survivor[]): void {
   const listing = survivors.filter(({ members }) => members.length > 0)
   for (const one of listing.filter(({ clusterId }) => clusterId === undefined)) {

@@ -104,7 +104,10 @@ function walProblem(location: DataLocation): string | undefined {
   }
 }
 
-/** The file has the id twice. One that has no equal copy may be corrupt. */
+/**
+ * The history id of a directory. The file has two copies of the id, and an id without an equal copy
+ * may be corrupt.
+ */
 function historyIdIn(location: DataLocation): HistoryId {
   const path = memberPath(location, HISTORY_FILE)
   if (nodeDisk.stat(path)?.kind !== 'file') return UNKNOWN_HISTORY

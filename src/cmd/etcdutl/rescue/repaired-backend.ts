@@ -127,7 +127,10 @@ export class RepairedBackend {
     )
   }
 
-  /** Whether the donor has every live row of a gap. With the right number, it then has no other. */
+  /**
+   * Whether the donor has every live row of a gap. If it also has the right number of rows there,
+   * it has no others.
+   */
   #hasAllRows(donor: BackendCopy, gap: RowGap): boolean {
     const { compaction, position } = this.copy
     const overlaps = ({ after, before }: RowGap): boolean =>

@@ -190,7 +190,8 @@ async function rescueFrom(
   }
   const loss = new Loss()
   const report = reportOf({ survivors, unreadable, rescueCommand: undefined, loss })
-  // This rejects an unsupported format before a directory exists whose losses nobody has seen.
+  // Reject an unsupported output format now. Otherwise the command would create the directory, and
+  // then fail to report its losses.
   printResult({ out: () => undefined }, report, form)
   const instructions = await prepare(read, { survivors, backups }, loss, tools)
   printResult(terminal, report, form)

@@ -175,7 +175,10 @@ export class RevisionChains {
     return link
   }
 
-  /** Steps from a link to an older one. Depths count removed links too, and may wrap around. */
+  /**
+   * The number of steps from a link to an older link. Depths count removed links too, and may wrap
+   * around.
+   */
   #distance(link: number, older: number): number {
     return (this.#word(link, DEPTH) - this.#word(older, DEPTH)) >>> 0
   }

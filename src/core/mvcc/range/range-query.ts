@@ -219,7 +219,7 @@ function collect(
     const count = slots.length < linksMax ? slots.length : index.countLive(query.key, end)
     return { slots, links, count, visited: slots.length }
   }
-  // Half of the allowance remains for the keys to return.
+  // Counting may use half of the allowance. The other half remains for the keys that are returned.
   const known = index.countLiveAt(query.key, end, at, keysMax / 2)
   const slots: number[] = []
   const links: number[] = []

@@ -48,7 +48,8 @@ export class ReadOnlyTxn {
   /** Returns undefined if another step is needed. */
   step(): ReadOnlyOutcome | undefined {
     if (this.#store.isClosed) return STORE_CLOSED
-    // First steps run unscheduled, so many of them can fall into one event-loop iteration.
+    // The first step of a transaction runs without the scheduler, so the first steps of many
+    // transactions can fall into one event-loop iteration.
     const mustYield = this.#hold === undefined && this.#store.isReadBudgetSpent
     const succeeded = mustYield
       ? undefined

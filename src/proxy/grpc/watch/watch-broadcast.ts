@@ -84,7 +84,8 @@ export class WatchBroadcast {
     const range = namespace.outerRange({ key, rangeEnd })
     const startRevision = revision(this.#nextRevision)
     const wanted = { ...range, startRevision, progressNotify: true, prevKv }
-    // Clients cannot leave an unhealthy member themselves: a new watch would join this one.
+    // Let an unhealthy member end this watch. The proxy's clients cannot leave that member
+    // themselves, because a new watch of theirs would join this one.
     const movable = client.endpoints.length > 1 ? { [MAY_MOVE_HEADER]: 'true' } : {}
     this.#watch = client.watch(wanted, { metadata: { ...userOf(caller).metadata, ...movable } })
     this.#watch.onStoreReset(() => {

@@ -101,7 +101,8 @@ class Examiner {
     const found = await Promise.all(
       (reference.members ?? []).map((member) => this.#observe(member, reference, given)),
     )
-    // Metrics are read after the slowest status, when the peers of a hung member have noticed it.
+    // Read the metrics only after the slowest status call. By then, the peers of a hung member have
+    // noticed that it hangs.
     const newestIndex = Math.max(0, ...found.map(({ status }) => status?.raftIndex ?? 0))
     const observations = await Promise.all(found.map((one) => this.#withDetails(one, newestIndex)))
     const addresses = observations.flatMap(({ member }) => member.clientURLs.map(addressOf))

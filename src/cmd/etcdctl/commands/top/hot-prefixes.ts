@@ -23,7 +23,8 @@ export interface HotPrefixes {
 export async function hotPrefixes(client: EtcdClient, signal: AbortSignal): Promise<HotPrefixes> {
   const all = new Uint8Array(1)
   const watch = client.watch({ key: all, rangeEnd: all }, { signal, requireLeader: true })
-  // Silence means that nothing is written only if the watch exists and its member has a leader.
+  // The absence of events means that nothing is written only if the watch was created, and its
+  // member has a leader.
   const isCreated = watch.created().then(
     () => true,
     () => false,
