@@ -69,6 +69,9 @@ export interface MemberLifecycleOptions
  */
 export class MemberLifecycle {
   readonly #options: MemberLifecycleOptions
+  #isStopping = false
+  /** Consecutive ticks without a leader. */
+  #leaderlessTicks = 0
 
   constructor(options: MemberLifecycleOptions) {
     this.#options = options
@@ -104,6 +107,10 @@ export class MemberLifecycle {
     const nowMs = clock.monotonicMs()
     const hasTicked = node.tick()
     if (loop.hasInput) inbox.expire(nowMs)
+    this.#leaderlessTicks = leadership.leaderId === NO_MEMBER ? this.#leaderlessTicks + 1 : 0
+    // Before `expire`, which removes the failed proposals from the queue.
+    if (this.#isStopping && this.#leaderlessTicks > this.#options.settings.electionTicks)
+      this.#failRequests()
     admission.expire(nowMs)
     if (reads.areWaiting) reads.tick(nowMs)
     if (leadership.isAwaited) leadership.expire(nowMs)
@@ -155,11 +162,19 @@ export class MemberLifecycle {
   }
 
   /**
-   * Shuts down gracefully: transfers leadership if possible, drains in-flight requests, and closes
-   * the WAL and the backend. Calls `done` when all work has stopped. For `isCheckingPasswords`, see
-   * `ShutdownDrain.finish`.
+   * Call this while the calls in flight are drained before `stop`. Once there has been no leader
+   * for an election timeout, the requests that need one fail instead of delaying the shutdown.
    */
-  stop(done: () => void, isCheckingPasswords?: () => boolean): void {
+  prepareStop(): void {
+    this.#isStopping = true
+  }
+
+  /**
+   * Shuts down gracefully: transfers leadership if possible, drains in-flight requests, and closes
+   * the WAL and the backend. Calls `onDrained` when it applies no further entry, and `done` when
+   * all work has stopped. A member that has already stopped calls only `done`.
+   */
+  stop(done: () => void, onDrained?: () => void): void {
     this.#options.space?.stop()
     if (this.#options.runState.isStopped) {
       done()
@@ -170,7 +185,10 @@ export class MemberLifecycle {
     const withinMs = 2 * settings.electionTimeoutMs
     const hasLed = leadership.isLeader
     transfer.beforeStop(withinMs, () =>
-      drain.finish(hasLed, () => this.#close(done), isCheckingPasswords),
+      drain.finish(hasLed, () => {
+        this.#close(done)
+        onDrained?.()
+      }),
     )
   }
 
@@ -182,16 +200,20 @@ export class MemberLifecycle {
     exchange.afterReplacement(() => current.state.backend.close(() => done()))
   }
 
+  #failRequests(): void {
+    this.#options.proposals.failAll('STOPPED')
+    this.#options.reads.failAll('STOPPED')
+  }
+
   #close(done: () => void): void {
     if (this.#options.runState.isStopped) {
       done()
       return
     }
     this.#options.runState.stop()
-    const { compactor, leases, log, logWriter, loop, proposals, reads } = this.#options
+    const { compactor, leases, log, logWriter, loop } = this.#options
     compactor.stop()
-    proposals.failAll('STOPPED')
-    reads.failAll('STOPPED')
+    this.#failRequests()
     leases.stop()
     // Closing the WAL flushes this write, and completes even if the disk fails.
     loop.writeDeferred()

@@ -19,13 +19,14 @@ export interface ShutdownDrainOptions
 }
 
 /**
- * Drains in-flight requests during a graceful shutdown. Otherwise writes would be lost, or applied
- * without their clients being told.
+ * Drains the proposals and reads that remain after the server has drained its clients' calls: those
+ * of other members, of lock waiters, and of calls that came late. Otherwise writes would be lost,
+ * or applied without their clients being told.
  *
  * - A former leader keeps serving for one heartbeat interval, the longest expected delay between
  *   two members. That lets it receive and forward proposals that others sent before they learned of
  *   the new leader.
- * - The member then rejects new proposals, except logins, and waits for the pending requests, for
+ * - The member then rejects new proposals, and waits for the pending requests, for
  *   at most one election timeout. It does not wait while there is no leader, unless it was the
  *   leader: then it waits for its successor, also for the proposals that others forwarded to it.
  */
@@ -36,11 +37,8 @@ export class ShutdownDrain {
     this.#options = options
   }
 
-  /**
-   * `hasLed`: the member was the leader when the shutdown began. `done` is always called.
-   * `isCheckingPasswords` tells of logins that are between their read and their proposal.
-   */
-  finish(hasLed: boolean, done: () => void, isCheckingPasswords?: () => boolean): void {
+  /** `hasLed`: the member was the leader when the shutdown began. `done` is always called. */
+  finish(hasLed: boolean, done: () => void): void {
     const { clock, inbox, leadership, proposals, reads, runState, scheduler, settings } =
       this.#options
     const startedMs = clock.monotonicMs()
@@ -50,9 +48,7 @@ export class ShutdownDrain {
     const poll = (): void => {
       const nowMs = clock.monotonicMs()
       runState.setDraining(nowMs >= openUntilMs)
-      const isWaiting =
-        [proposals.count, reads.waitingCount, inbox.waitingCount].some(Boolean) ||
-        isCheckingPasswords?.() === true
+      const isWaiting = [proposals.count, reads.waitingCount, inbox.waitingCount].some(Boolean)
       const isFutile = leadership.leaderId === NO_MEMBER && !hasLed
       const canEnd = isFutile || !isWaiting || nowMs >= untilMs
       if (runState.isStopped || (runState.isDraining && canEnd)) done()

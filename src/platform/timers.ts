@@ -6,6 +6,9 @@
 /** Longest delay that Node.js supports, ms: almost 25 days. */
 export const TIMER_MS_MAX = 2 ** 31 - 1
 
+/** The interval of `waitWhile`, ms. */
+const POLL_MS = 5
+
 type Timer = NodeJS.Timeout
 
 /** Splits a delay into equal supported parts. Infinity is capped at MAX_SAFE_INTEGER. */
@@ -58,6 +61,15 @@ export function sleep(delayMs: number, signal?: AbortSignal): Promise<void> {
     const timer = setTimeout(finish, delayMs)
     signal?.addEventListener('abort', finish)
   })
+}
+
+/** Polls `isBusy`, and resolves once it is false, or after `limitMs`. */
+export async function waitWhile(
+  isBusy: () => boolean | Promise<boolean>,
+  limitMs: number,
+): Promise<void> {
+  const untilMs = monotonicMs() + limitMs
+  while ((await isBusy()) && monotonicMs() < untilMs) await sleep(POLL_MS)
 }
 
 /**

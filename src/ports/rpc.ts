@@ -109,7 +109,16 @@ export interface ChunkedResponse {
   close(): void
 }
 
-export interface UnaryMethod<Request, Response> {
+interface MethodTraits {
+  /**
+   * Whether a call can wait forever although its client has sent everything, as a watch or a lock
+   * does. A graceful shutdown ends such calls, and those whose request stream is still open, such
+   * as keep-alives. It waits for all others.
+   */
+  readonly isUnbounded?: boolean | undefined
+}
+
+export interface UnaryMethod<Request, Response> extends MethodTraits {
   readonly kind: 'unary'
   /** `/package.Service/Method`. */
   readonly path: string
@@ -136,7 +145,7 @@ export interface UnaryMethod<Request, Response> {
 }
 
 /** One request, many responses. */
-export interface ServerStreamMethod<Request, Response> {
+export interface ServerStreamMethod<Request, Response> extends MethodTraits {
   readonly kind: 'server-stream'
   readonly path: string
   readonly request: Codec<Request, unknown>
@@ -145,7 +154,7 @@ export interface ServerStreamMethod<Request, Response> {
 }
 
 /** Many requests; one or many responses. */
-export interface ClientStreamMethod<Request, Response> {
+export interface ClientStreamMethod<Request, Response> extends MethodTraits {
   readonly kind: 'client-stream' | 'bidi-stream'
   readonly path: string
   readonly request: Codec<Request, unknown>

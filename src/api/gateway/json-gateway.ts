@@ -10,6 +10,7 @@ import { STATUS } from '../../net/grpc/status.js'
 import type { PostRoutes } from '../../net/http1/fast-path/routes.js'
 import { readBody } from '../../net/http1/request/read-body.js'
 import { destroyOnHalfClose } from '../../net/http1/response/half-close.js'
+import { markUnbounded } from '../../net/http1/response/open-responses.js'
 import { NodeReply, type Reply } from '../../net/http1/response/reply.js'
 import { type HeaderList, JSON_TYPE, sendResponse } from '../../net/http1/response/send.js'
 import type { ChunkedResponse, RpcFailure, RpcMethod } from '../../ports/rpc.js'
@@ -47,9 +48,6 @@ export interface GatewayOptions {
 /** Base64 adds a third; the rest is for field names, whitespace and escapes. */
 const JSON_BYTES_PER_BYTE = 2
 const JSON_BYTES_MORE = 64 * 1024
-
-/** Methods that block until another client releases them. */
-const BLOCKING_METHODS = new Set(['/v3lockpb.Lock/Lock', '/v3electionpb.Election/Campaign'])
 
 const FAST_PATH_ROUTES = ['kv/range', 'kv/put', 'kv/deleterange', 'kv/txn']
 
@@ -130,8 +128,13 @@ export class Gateway {
     } else if (route === undefined) {
       const message = `unknown method ${METHOD_OF_PATH.get(path)}`
       sendFailure(response, headers, { status: STATUS.UNIMPLEMENTED, message })
-    } else if (route.method.kind === 'unary') this.#unary(route, exchange)
-    else this.#stream(route, exchange)
+    } else {
+      const { method } = route
+      if (method.isUnbounded === true || method.kind === 'bidi-stream')
+        markUnbounded(response, () => isUnbounded(method, request))
+      if (method.kind === 'unary') this.#unary(route, exchange)
+      else this.#stream(route, exchange)
+    }
   }
 
   /** Aborts long-running calls at shutdown. */
@@ -215,7 +218,7 @@ export class Gateway {
         const encoded = encodeRequestShared(method.request, body.bytes.toString('latin1')).slice()
         checkSize(encoded, receiveBytesMax)
         const signal = this.#openCalls.begin(response)
-        if (BLOCKING_METHODS.has(method.path)) destroyOnHalfClose(request, response)
+        if (method.isUnbounded === true) destroyOnHalfClose(request, response)
         const options = await this.#slots.acquire(request.socket, given)
         const result = await this.#call(called.path, encoded, { ...options, signal }).finally(() =>
           this.#slots.release(),
@@ -255,6 +258,12 @@ export class Gateway {
     }
     return failureOfHandler(error, this.#options.onError)
   }
+}
+
+/** Like `ServerCall.isUnbounded`. A request stream with a declared length ends by itself. */
+function isUnbounded(method: RpcMethod, { complete, headers }: IncomingMessage): boolean {
+  if (complete) return method.isUnbounded === true
+  return method.kind === 'bidi-stream' && headers['content-length'] === undefined
 }
 
 /** Throws the error that a gRPC client gets for an oversized request. */

@@ -98,6 +98,7 @@ export class KeyWaiters implements WaiterHost {
   #watchedStore: ReturnType<V2Source['store']> | undefined
   #readable: Waiter[] = []
   #isScheduled = false
+  #isClosed = false
   #timer: NodeJS.Timeout | undefined
   #lastEvent: V2Event | undefined
   #lastText = ''
@@ -157,7 +158,8 @@ export class KeyWaiters implements WaiterHost {
     this.#watchedStore = this.#store
     this.#timer ??= setInterval(() => this.#check(), STORE_CHECK_MS).unref()
     this.#deliver(waiter)
-    if (this.#open.has(waiter)) writer.flush()
+    if (this.#isClosed) this.closeAll()
+    else if (this.#open.has(waiter)) writer.flush()
     return true
   }
 
@@ -296,8 +298,9 @@ export class KeyWaiters implements WaiterHost {
     if (this.#store.adopt(watcher, nextIndex) !== undefined) this.#end(waiter, '')
   }
 
-  /** Ends all watches with an empty body, which makes clients retry. */
+  /** Ends all current and future watches with an empty body, which makes clients retry. */
   closeAll(): void {
+    this.#isClosed = true
     for (const waiter of [...this.#open]) this.#end(waiter, '')
   }
 }

@@ -216,8 +216,7 @@ export class ProposalAdmission {
   #rejectionCode(operation?: Operation): ErrorCode | undefined {
     const { loop, node, settings } = this.#options
     const { isDraining, isStopped } = this.#options.runState
-    // A login is proposed only after its password check, which may have begun before the shutdown.
-    if (isStopped || (isDraining && operation !== 'authenticate')) return 'STOPPED'
+    if (isStopped || isDraining) return 'STOPPED'
     const isUrgent = operation === 'leaseRevoke' && settings.hasPriorityRequests
     const share = isUrgent ? PRIORITY_LIMIT_FACTOR : 1
     const isLagging =

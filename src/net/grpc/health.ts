@@ -61,6 +61,7 @@ export class HealthService {
         path: '/grpc.health.v1.Health/Watch',
         request: HealthCheckRequest as Codec<HealthCheckRequest, never>,
         response: HealthCheckResponse as unknown as Codec<never, CheckResponse>,
+        isUnbounded: true,
         handle: ({ service }, call) => this.#watch(service, call),
       }),
     ]

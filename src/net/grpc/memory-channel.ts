@@ -85,6 +85,11 @@ export class MemoryChannel implements ClientChannel {
     }
   }
 
+  /** The calls of `unary` and `stream` that are in flight. */
+  get openCalls(): readonly Pick<MemoryCall, 'isFinished' | 'isUnbounded'>[] {
+    return [...this.#open]
+  }
+
   /** Fails the calls of `unary` and `stream` that are in flight. */
   failAll(failure: RpcFailure): void {
     for (const call of this.#open) call.cancel(failure)

@@ -64,6 +64,7 @@ export abstract class ServerCall implements DeadlineEntry, UnaryCall<unknown>, S
   readonly #startedMs: number
   #isFinished = false
   #hasRequest = false
+  #isHalfClosed = false
   /** Reserved for the only request of the call, which the handler may keep until it finishes. */
   #requestBytes = 0
   #needsDrain = false
@@ -89,6 +90,13 @@ export abstract class ServerCall implements DeadlineEntry, UnaryCall<unknown>, S
 
   get isFinished(): boolean {
     return this.#isFinished
+  }
+
+  /** Whether the call can wait forever, so that a graceful shutdown does not wait for it. */
+  get isUnbounded(): boolean {
+    const { isUnbounded = false } = this.method
+    if (this.#requestListener === undefined) return isUnbounded && this.#hasRequest
+    return isUnbounded || !this.#isHalfClosed
   }
 
   onCancel(listener: () => void): void {
@@ -197,6 +205,7 @@ export abstract class ServerCall implements DeadlineEntry, UnaryCall<unknown>, S
   /** The client has sent its last request. */
   onHalfClose(): void {
     if (this.#isFinished) return
+    this.#isHalfClosed = true
     try {
       if (this.#requestListener !== undefined) this.#requestListener.onRequestsEnd()
       else if (!this.#hasRequest) this.fail(NO_REQUEST)

@@ -34,6 +34,10 @@ import { UploadWindow } from './upload-window.js'
 const TICK_MS = 1_000
 /** A request that is not gRPC, with the in-memory connection that carries it, bytes. */
 const HTTP_EXCHANGE_BYTES = 32 * 1024
+/** How long a shutdown waits for a client to confirm GOAWAY. Its calls may be in transit, ms. */
+const GOAWAY_WAIT_MS = 1_000
+/** Interval at which `drain` checks the connections. */
+const DRAIN_POLL_MS = 5
 const UNLIMITED = new MemoryBudget()
 
 export interface GrpcServerOptions {
@@ -99,6 +103,7 @@ export class GrpcServer implements CallHost {
   }
   #ticker: NodeJS.Timeout | undefined
   #isDraining = false
+  #goAwayDeadlineMs = Number.POSITIVE_INFINITY
   #drained: (() => void) | undefined
 
   constructor(options: GrpcServerOptions) {
@@ -171,6 +176,7 @@ export class GrpcServer implements CallHost {
 
   /** Sends GOAWAY, so that clients make new calls elsewhere. Calls in flight continue. */
   stopAccepting(): void {
+    if (!this.#isDraining) this.#goAwayDeadlineMs = this.nowMs() + GOAWAY_WAIT_MS
     this.#isDraining = true
     for (const [connection, drainer] of this.#connections) {
       drainer?.stop()
@@ -180,12 +186,24 @@ export class GrpcServer implements CallHost {
   }
 
   /**
-   * Graceful shutdown: accepts no new calls, and waits at most `graceMs` for calls in flight.
-   * Resolves when all connections are closed.
+   * After `stopAccepting`: whether a call that ends by itself is in flight, or may be in transit. A
+   * call counts from its headers to the last frame of its response. Linear in the open streams.
+   */
+  get hasBoundedCalls(): boolean {
+    for (const connection of this.#connections.keys())
+      if (this.#awaitsGoAway(connection) || connection.hasStream(isBoundedCall)) return true
+    return false
+  }
+
+  /**
+   * Graceful shutdown: accepts no new calls, ends the unbounded ones, and waits at most `graceMs`
+   * for the others. Resolves when all connections are closed.
    */
   async drain(graceMs: number): Promise<void> {
     this.stopAccepting()
+    this.#closeUnbounded()
     if (this.#connections.size > 0) {
+      const poll = setInterval(() => this.#closeUnbounded(), DRAIN_POLL_MS)
       await new Promise<void>((resolve) => {
         const timer = setTimeout(resolve, graceMs)
         this.#drained = () => {
@@ -193,6 +211,7 @@ export class GrpcServer implements CallHost {
           resolve()
         }
       })
+      clearInterval(poll)
     }
     this.close()
   }
@@ -206,6 +225,21 @@ export class GrpcServer implements CallHost {
     }
     this.deadlines.stop()
     this.#stopTicking()
+  }
+
+  #awaitsGoAway(connection: Http2Connection<RequestHeaders>): boolean {
+    return connection.acceptsStreams && this.nowMs() < this.#goAwayDeadlineMs
+  }
+
+  /** Closes the connections that have only unbounded calls, so that their clients move at once. */
+  #closeUnbounded(): void {
+    for (const connection of this.#connections.keys()) {
+      if (this.#awaitsGoAway(connection) || connection.hasStream(endsByItself)) continue
+      // A client that has not confirmed GOAWAY would not close its side either.
+      const isSilent = connection.acceptsStreams
+      connection.close()
+      if (isSilent) connection.destroy()
+    }
   }
 
   #tick(): void {
@@ -316,6 +350,14 @@ class GrpcConnection implements Http2Application<RequestHeaders>, CallConnection
     return stream.tryCharge(this.#streams, baseBytes + fieldBytes(fields) + path.length)
   }
 }
+
+/** Whether a stream ends by itself. An unbounded HTTP request is ended by its own handler. */
+const endsByItself = ({ consumer }: Http2Stream): boolean =>
+  !(consumer instanceof Http2Call && consumer.isUnbounded)
+
+/** The HTTP server counts its requests, until it has passed their responses to their streams. */
+const isBoundedCall = ({ consumer, queuedBytes }: Http2Stream): boolean =>
+  consumer instanceof Http2Call ? !consumer.isUnbounded : queuedBytes > 0
 
 /** Discards the body of a rejected request. */
 const IGNORED: StreamConsumer = { onData() {}, onEnd() {}, onReset() {}, onWritable() {} }

@@ -20,3 +20,6 @@ export const serverStreamMethod = <Request, Response>(
 export const bidiStreamMethod = <Request, Response>(
   method: Omit<ClientStreamMethod<Request, Response>, 'kind'>,
 ): RpcMethod => ({ ...method, kind: 'bidi-stream' }) as unknown as RpcMethod
+
+/** Declares that the calls of a method can wait forever: see `RpcMethod.isUnbounded`. */
+export const unbounded = (method: RpcMethod): RpcMethod => ({ ...method, isUnbounded: true })

@@ -75,11 +75,6 @@ export class PasswordThreads implements Passwords {
     return this.#threads.size
   }
 
-  /** Whether a thread has a job. Jobs are queued only while all threads have one. */
-  get isBusy(): boolean {
-    return [...this.#threads].some(({ current }) => current !== undefined)
-  }
-
   /** Starts the permanent thread, if one is kept, so that the first password need not wait. */
   prepare(): void {
     if (!this.#isClosed && this.#threads.size === 0 && this.#isKept())

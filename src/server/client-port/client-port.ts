@@ -49,6 +49,7 @@ import type { Tracing } from '../tracing/start-tracing.js'
 import { verifiedNames } from '../workers/client-certificate-names.js'
 import type { ClientThreads } from '../workers/client-threads.js'
 import { PROTOCOL } from '../workers/frame-kinds.js'
+import { deliverOutput, drainCalls, type Transports } from './call-drain.js'
 import { callMemoryOf } from './call-memory-of.js'
 import { type ClientRedirection, redirectClients } from './client-redirection.js'
 import { type ClientHttp, createClientHttp } from './http-routes.js'
@@ -61,8 +62,6 @@ import { v3Methods } from './v3-methods.js'
 
 /** The bcrypt cost of etcd's v2 API, which ignores --bcrypt-cost. */
 const V2_PASSWORD_COST = 10
-/** How long clients may take at shutdown to receive responses that are in flight, ms. */
-const DELIVERY_GRACE_MS = 5000
 /** Fraction of memory that large responses may occupy before further ones are streamed. */
 const RESPONSE_MEMORY_SHARE = 1 / 32
 
@@ -116,6 +115,7 @@ export class ClientPort {
   #channel: MemoryChannel | undefined
   #gateway: Gateway | undefined
   #v2: V2Handler | undefined
+  #delivered: Promise<void> | undefined
 
   constructor(options: ClientPortOptions) {
     this.#options = options
@@ -406,36 +406,30 @@ export class ClientPort {
     })
   }
 
-  /** Whether a request waits for a password to be hashed or checked. */
-  get isCheckingPasswords(): boolean {
-    return this.#passwords.isBusy
+  get #transports(): Transports {
+    return {
+      listeners: this.#all,
+      http: this.#openAnswers,
+      grpc: this.#grpc,
+      channel: this.#channel,
+      threads: this.#threads,
+    }
   }
 
-  /**
-   * Stops accepting connections and calls, so that clients fail over. Calls in flight continue.
-   * Resolves when large responses have been delivered, since some still read from the backend.
-   */
-  async stopAcceptingCalls(): Promise<void> {
-    for (const listeners of this.#all) listeners.stopAccepting()
-    this.#grpc?.stopAccepting()
-    this.#threads?.stopAccepting()
-    await this.#responseBudget.drain(DELIVERY_GRACE_MS)
+  /** Call this before the member stops. A member that has failed can complete no call. */
+  drainCalls(): Promise<void> {
+    return drainCalls(this.#transports, () => this.#member?.life.isStopped === true)
   }
 
-  /** Ends the calls in flight within `graceMs`. Delivering their responses may take longer. */
-  async drain(graceMs: number): Promise<void> {
+  /** Ends the calls that remain once the member has stopped. Resolves when their output is sent. */
+  endCalls(): Promise<void> {
     this.#gateway?.stop()
     this.#v2?.close()
-    await Promise.all([
-      this.#grpc?.drain(graceMs),
-      this.#threads?.drain(graceMs, DELIVERY_GRACE_MS),
-      this.#openAnswers.drain(DELIVERY_GRACE_MS),
-    ])
-    const all = this.#all.map((listeners) => listeners.finishWriting(DELIVERY_GRACE_MS))
-    await Promise.all(all)
+    this.#delivered ??= deliverOutput(this.#transports)
+    return this.#delivered
   }
 
-  /** Instead of `drain`, if the member has failed: its clients should fail over at once. */
+  /** Instead of a drain, if the member is corrupt: its clients should fail over at once. */
   abort(): void {
     this.#gateway?.stop()
     this.#v2?.close()

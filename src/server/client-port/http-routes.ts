@@ -100,7 +100,7 @@ export async function createClientHttp(options: ClientHttpOptions): Promise<Clie
   })
   const calls = gateway?.fastPathRoutes
   if (v2 === undefined && calls === undefined) return { app, http1: serve }
-  const shared = { keys: v2?.keys, calls, budget, fallback: serve }
+  const shared = { keys: v2?.keys, calls, budget, openAnswers, fallback: serve }
   const plainLane = createFastPath({ ...shared, access: plainAccess })
   const secureLane = createFastPath({
     ...shared,

@@ -3,6 +3,7 @@ import type { FastifyInstance } from 'fastify'
 import type { OpsSource } from '../../api/ops/ops-routes.js'
 import type { ServerConfig } from '../../config/server-config.js'
 import { OpenResponses } from '../../net/http1/response/open-responses.js'
+import { waitWhile } from '../../platform/timers.js'
 import type { TlsIdentity } from '../../platform/tls/tls.js'
 import type { Log } from '../../ports/log.js'
 import type { ConnectionLimits } from '../listeners/descriptor-budget.js'
@@ -59,7 +60,8 @@ export class MetricsPort {
 
   async close(): Promise<void> {
     await this.#listeners.stopAccepting()
-    await this.#openAnswers.drain(DELIVERY_GRACE_MS)
+    this.#openAnswers.beginDraining()
+    await waitWhile(() => this.#openAnswers.hasBoundedRequests, DELIVERY_GRACE_MS)
     await this.#app?.close()
     this.#listeners.destroyConnections()
   }

@@ -108,7 +108,7 @@ export function threadService(port: ThreadServiceOptions): ThreadService {
   const { log: _, ...tls } = identities.client?.options ?? { log: undefined }
   return {
     settings: {
-      methods: methods.map(({ path, kind }) => ({ path, kind })),
+      methods: methods.map(({ path, kind, isUnbounded }) => ({ path, kind, isUnbounded })),
       receiveBytesMax,
       http2Limits: port.http2Limits,
       drainMemory: port.drainMemory,

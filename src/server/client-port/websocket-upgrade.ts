@@ -33,7 +33,7 @@ export function webSocketUpgrader(options: WebSocketUpgradeOptions) {
     if (headers.upgrade?.toLowerCase() !== 'websocket' || !isGatewayPath(url)) return false
     if (!/\bupgrade\b/i.test(headers.connection ?? '') || !accessOf(request)) return false
     if (isOriginAllowed(request, originRules)) {
-      openAnswers.add(socket)
+      openAnswers.addWebSocket(socket)
       const maySendCookies = pageOriginOf(request, originRules.corsOrigins) === 'trusted'
       const head = detachConnection(socket)
       serveWebSocket({ request, socket, head, messageBytesMax, maySendCookies, serve })

@@ -34,9 +34,12 @@ export function runMember(
   // The member needs its timers and peer connections until it has transferred leadership.
   server.closers.add('member', async (isDamaged) => {
     if (isDamaged) return closeFailedMember(server, member)
-    await server.clientPort.stopAcceptingCalls()
+    const { clientPort } = server
+    member.life.prepareStop()
+    await clientPort.drainCalls()
+    // Watches move to another member while this one still syncs its backend.
     await new Promise<void>((resolve) =>
-      member.life.stop(resolve, () => server.clientPort.isCheckingPasswords),
+      member.life.stop(resolve, () => void clientPort.endCalls()),
     )
   })
   const guard = new LeaderGuard(member, settings.electionTicks)

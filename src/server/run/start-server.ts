@@ -52,9 +52,6 @@ import { disarmNoSpaceAutomatically, runMember } from './run-member.js'
 import type { ServerParts } from './server-parts.js'
 import { watchMemory } from './watch-memory.js'
 
-/** How long calls in flight may take to finish at shutdown, ms. */
-const DRAIN_GRACE_MS = 1000
-
 /**
  * Runs the phases of a start, and resolves once the member serves clients. Each phase registers how
  * to close what it opened in `server.closers`.
@@ -263,7 +260,7 @@ async function bindPorts(server: ServerParts): Promise<void> {
   server.closers.add('peer port', () => server.peerPort.close())
   await server.peerPort.bind(limits)
   server.closers.add('client port', async (isDamaged) => {
-    if (!isDamaged) await server.clientPort.drain(DRAIN_GRACE_MS)
+    if (!isDamaged) await server.clientPort.endCalls()
     await server.clientPort.close()
   })
   await server.clientPort.bind(limits)

@@ -12,6 +12,8 @@ import type { SharedCallMetricsOptions } from './shared-call-metrics.js'
 import {
   type FromThread,
   portWakeup,
+  SHUTDOWN_FRAME,
+  type ShutdownStep,
   type ThreadChannels,
   type ThreadSettings,
   type ToThread,
@@ -79,7 +81,7 @@ export class ClientThreadHandle {
   #takenCount = 0
   /** Connections that the thread has, or that are in transit to it. */
   #connections = 0
-  #drained: (() => void) | undefined
+  #onShutdownStep: ((hasBoundedCalls: boolean) => void) | undefined
 
   /** Throws if the thread cannot be created. */
   constructor(program: URL, events: ClientThreadEvents) {
@@ -112,7 +114,7 @@ export class ClientThreadHandle {
       throw error
     }
     this.#worker.on('message', (message: FromThread) => {
-      if (message.kind === 'drained') this.#drained?.()
+      if (message.kind === 'shutdown-step') this.#onShutdownStep?.(message.hasBoundedCalls)
       else this.#service?.onReport(message)
     })
     this.#worker.once('error', (error) => this.#end(error))
@@ -159,7 +161,8 @@ export class ClientThreadHandle {
     this.#tunnels = tunnels
     const budget = memory?.budget.addThread()
     if (budget !== undefined) this.#worker.once('exit', () => memory?.budget.removeThread(budget))
-    this.#post({ kind: 'serve', settings: { ...service.settings, counts, budget } })
+    const message: ToThread = { kind: 'serve', settings: { ...service.settings, counts, budget } }
+    this.#worker.postMessage(message)
     link.start()
   }
 
@@ -185,27 +188,21 @@ export class ClientThreadHandle {
     if (this.#state !== 'ended') this.#link?.send(TO_WORKER.DRAIN_STATE, 0)
   }
 
-  stopAccepting(): void {
-    this.#post({ kind: 'refuse-new' })
-  }
-
-  /** Resolves when the thread's calls have finished, or the thread has exited. */
-  async drain(graceMs: number, writingMs: number): Promise<void> {
-    if (this.#state !== 'serving') return
-    const drained = new Promise<void>((resolve) => {
-      this.#drained = resolve
+  /**
+   * Runs one step at a time, within `limitMs`. Resolves with whether the thread still has bounded
+   * calls; with false if it has exited.
+   */
+  async runShutdownStep(step: ShutdownStep, limitMs: number): Promise<boolean> {
+    if (this.#state !== 'serving' || this.#link === undefined) return false
+    this.#link.send(SHUTDOWN_FRAME, 0, undefined, Math.max(Math.ceil(limitMs), 0), step)
+    return new Promise((resolve) => {
+      this.#onShutdownStep = resolve
     })
-    this.#post({ kind: 'drain', graceMs, writingMs })
-    await drained
   }
 
   async close(): Promise<void> {
     this.#release()
     await this.#worker.terminate()
-  }
-
-  #post(message: ToThread): void {
-    this.#worker.postMessage(message)
   }
 
   #onLost(reason: string): void {
@@ -234,7 +231,7 @@ export class ClientThreadHandle {
     this.#wakeup.port1.close()
     this.#dispatcher?.cancelAll()
     this.#tunnels?.destroyAll()
-    this.#drained?.()
+    this.#onShutdownStep?.(false)
     this.#settle()
   }
 }

@@ -32,21 +32,12 @@ function onLineClosed(): never {
   throw new Error('the local socket that delivers connections closed; check the open-file limit')
 }
 
-port.on('message', (message: ToThread) => {
-  switch (message.kind) {
-    case 'serve':
-      server = new ThreadServer(link, message.settings, report)
-      receiveSockets(channels.sockets, (id, socket) => {
-        if (socket !== undefined) enableKeepAlive(socket)
-        server?.onSocket(id, socket)
-      }).once('close', onLineClosed)
-      link.start()
-      report({ kind: 'serving' })
-      break
-    case 'refuse-new':
-      server?.stopAccepting()
-      break
-    default:
-      void server?.drain(message.graceMs, message.writingMs).then(() => report({ kind: 'drained' }))
-  }
+port.on('message', ({ settings }: ToThread) => {
+  server = new ThreadServer(link, settings, report)
+  receiveSockets(channels.sockets, (id, socket) => {
+    if (socket !== undefined) enableKeepAlive(socket)
+    server?.onSocket(id, socket)
+  }).once('close', onLineClosed)
+  link.start()
+  report({ kind: 'serving' })
 })

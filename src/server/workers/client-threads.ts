@@ -12,6 +12,7 @@ import {
   SharedCallMetrics,
   type SharedCallMetricsOptions,
 } from './shared-call-metrics.js'
+import type { ShutdownStep } from './thread-messages.js'
 
 /** Backoff before a failed thread is replaced. It doubles with each further failure. */
 const RESTART_BACKOFF_MS = 1000
@@ -88,16 +89,11 @@ export class ClientThreads {
     for (const thread of this.running) thread.onDrainStateChange()
   }
 
-  /** Tells clients to make new calls elsewhere. */
-  stopAccepting(): void {
+  /** Runs a step in all threads, within `limitMs`. Resolves with whether any has bounded calls. */
+  async runShutdownStep(step: ShutdownStep, limitMs = 0): Promise<boolean> {
     this.#isStopping = true
-    for (const thread of this.running) thread.stopAccepting()
-  }
-
-  /** Resolves when the calls in flight have finished and their responses have been written. */
-  async drain(graceMs: number, writingMs: number): Promise<void> {
-    this.#isStopping = true
-    await Promise.all(this.running.map((thread) => thread.drain(graceMs, writingMs)))
+    const reports = this.running.map((thread) => thread.runShutdownStep(step, limitMs))
+    return (await Promise.all(reports)).includes(true)
   }
 
   async close(): Promise<void> {

@@ -21,7 +21,7 @@ export interface ThreadChannels {
 
 /** What a worker thread serves. Sent once, when the member is available. */
 export interface ThreadSettings {
-  readonly methods: readonly RelayedMethod[]
+  readonly methods: readonly (RelayedMethod & { readonly isUnbounded?: boolean | undefined })[]
   readonly receiveBytesMax: number
   readonly http2Limits: Partial<Http2Limits>
   /** undefined = no TLS. */
@@ -37,16 +37,28 @@ export interface ThreadSettings {
   readonly slowMs: number
 }
 
-export type ToThread =
-  | { readonly kind: 'serve'; readonly settings: ThreadSettings }
-  /** Tell clients to make new calls elsewhere. */
-  | { readonly kind: 'refuse-new' }
-  /** Wait at most `graceMs` for calls in flight, and then respond with `drained`. */
-  | { readonly kind: 'drain'; readonly graceMs: number; readonly writingMs: number }
+export type ToThread = { readonly kind: 'serve'; readonly settings: ThreadSettings }
+
+/** The kind of the frames that carry a step in `tag`, and its time limit in `number`, ms. */
+export const SHUTDOWN_FRAME = 30
+
+/**
+ * The steps of a graceful shutdown. They are sent as frames, so that each arrives after the earlier
+ * responses. The thread reports `shutdown-step` when it has completed one.
+ */
+export const SHUTDOWN_STEP = {
+  /** Tell clients to make new calls elsewhere, and report whether bounded calls are in flight. */
+  DRAIN_CALLS: 0,
+  /** See `GrpcServer.drain`. */
+  END_CALLS: 1,
+  /** Wait until the HTTP responses that the main thread has written are sent. */
+  FINISH_WRITING: 2,
+} as const
+export type ShutdownStep = (typeof SHUTDOWN_STEP)[keyof typeof SHUTDOWN_STEP]
 
 export type FromThread =
   | { readonly kind: 'serving' }
-  | { readonly kind: 'drained' }
+  | { readonly kind: 'shutdown-step'; readonly hasBoundedCalls: boolean }
   | {
       readonly kind: 'log'
       readonly level: 'debug' | 'info' | 'warn' | 'error'

@@ -14,6 +14,7 @@ import {
   FirstBytes,
   HANDSHAKE_TIMEOUT_MS,
 } from '../../platform/sockets/protocol-detection.js'
+import { monotonicMs, waitWhile } from '../../platform/timers.js'
 import { rejectedCaller } from '../../platform/tls/rejection-log.js'
 import { createSecureServer } from '../../platform/tls/secure-server.js'
 import { TlsIdentity } from '../../platform/tls/tls.js'
@@ -25,7 +26,12 @@ import { PROTOCOL, TO_MAIN, TO_WORKER } from './frame-kinds.js'
 import type { FrameHeader, FrameLink } from './frame-link.js'
 import { SharedCallMetrics } from './shared-call-metrics.js'
 import { type Handoff, SocketHandoffs } from './socket-handoffs.js'
-import type { FromThread, ThreadSettings } from './thread-messages.js'
+import {
+  type FromThread,
+  SHUTDOWN_FRAME,
+  SHUTDOWN_STEP,
+  type ThreadSettings,
+} from './thread-messages.js'
 import { Tunnels } from './tunnels.js'
 
 /** The fraction of the memory budget that may wait in one thread for the main thread. */
@@ -57,7 +63,10 @@ export class ThreadServer {
     this.#tunnels = new Tunnels(link)
     const { counts, drainMemory, slowMs, receiveBytesMax, http2Limits } = settings
     this.#grpc = new GrpcServer({
-      methods: this.#relay.methods,
+      methods: this.#relay.methods.map((method, tag) => ({
+        ...method,
+        isUnbounded: settings.methods[tag]?.isUnbounded,
+      })),
       observer: new SharedCallMetrics(counts, ({ kind, path }, tookMs, { remoteAddress }) => {
         if (kind !== 'unary' || tookMs <= slowMs) return
         const address = Buffer.from(remoteAddress)
@@ -81,6 +90,7 @@ export class ThreadServer {
       const { id, tag: protocol } = header
       this.#handoffs.onMetadata({ id, protocol, initialBytes: bytes.subarray(start, end) })
     } else if (header.kind === TO_WORKER.DRAIN_STATE) this.#grpc.onDrainStateChange()
+    else if (header.kind === SHUTDOWN_FRAME) void this.#runShutdownStep(header.tag, header.number)
     else this.#tunnels.onFrame(header, bytes, start, end)
   }
 
@@ -89,16 +99,15 @@ export class ThreadServer {
     this.#handoffs.onSocket(id, socket)
   }
 
-  stopAccepting(): void {
-    this.#grpc.stopAccepting()
-  }
-
-  /**
-   * Resolves when all calls have finished and all output is written, or the timeouts have expired.
-   */
-  async drain(graceMs: number, writingMs: number): Promise<void> {
-    await this.#grpc.drain(graceMs)
-    await this.#open.finishWriting(writingMs)
+  async #runShutdownStep(step: number, limitMs: number): Promise<void> {
+    if (step === SHUTDOWN_STEP.DRAIN_CALLS) this.#grpc.stopAccepting()
+    else if (step === SHUTDOWN_STEP.END_CALLS) await this.#grpc.drain(limitMs)
+    else {
+      const untilMs = monotonicMs() + limitMs
+      await waitWhile(() => this.#tunnels.hasUnreadData, limitMs)
+      await this.#open.finishWriting(untilMs - monotonicMs())
+    }
+    this.#report({ kind: 'shutdown-step', hasBoundedCalls: this.#grpc.hasBoundedCalls })
   }
 
   readonly #log: Log = {

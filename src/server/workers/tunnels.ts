@@ -18,6 +18,11 @@ export class Tunnels {
     this.#onTunnel = onTunnel
   }
 
+  /** Whether data has arrived through a tunnel that its reader has not taken yet. */
+  get hasUnreadData(): boolean {
+    return this.#ends.some((end) => end?.destroyed === false && end.readableLength > 0)
+  }
+
   /** Pipes a client's connection through a new tunnel. */
   open(client: Duplex & { destroySoon?(): void }, info: TunnelInfo): void {
     const id = this.#free.pop() ?? this.#ends.length

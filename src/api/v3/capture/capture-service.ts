@@ -1,4 +1,5 @@
 import type { MemoryBudget } from '../../../base/scheduling/memory-budget.js'
+import { unbounded } from '../../../net/grpc/typed-methods.js'
 import { setInterval } from '../../../platform/timers.js'
 import type { RpcMethod, StreamCall } from '../../../ports/rpc.js'
 import { CallsRequest, CallsResponse } from '../../../wire/capturepb.js'
@@ -19,15 +20,18 @@ export const captureMethod = (
   tap: CaptureTap,
   budget: MemoryBudget,
 ): RpcMethod =>
-  serverStream(
-    context,
-    '/capturepb.Capture/Calls',
-    { request: CallsRequest, response: CallsResponse },
-    (_request, call) => {
-      if (tap.listenerCount < CAPTURES_MAX) capture(context, tap, new CaptureBacklog(budget), call)
-      else call.fail({ status: 8, message: 'etcdserver: too many captures at a time' })
-    },
-    'allowed-on-learner',
+  unbounded(
+    serverStream(
+      context,
+      '/capturepb.Capture/Calls',
+      { request: CallsRequest, response: CallsResponse },
+      (_request, call) => {
+        if (tap.listenerCount < CAPTURES_MAX)
+          capture(context, tap, new CaptureBacklog(budget), call)
+        else call.fail({ status: 8, message: 'etcdserver: too many captures at a time' })
+      },
+      'allowed-on-learner',
+    ),
   )
 
 function capture(

@@ -1,5 +1,6 @@
 import { nextRevision, type Revision, revision } from '../../../base/ids.js'
 import type { MemoryChannel } from '../../../net/grpc/memory-channel.js'
+import { unbounded } from '../../../net/grpc/typed-methods.js'
 import type { RpcMethod } from '../../../ports/rpc.js'
 import * as rpc from '../../../wire/rpc.js'
 import * as pb from '../../../wire/v3electionpb.js'
@@ -154,11 +155,13 @@ export function electionMethods(
   waiterChannel: MemoryChannel,
 ): RpcMethod[] {
   return [
-    unary(
-      context,
-      '/v3electionpb.Election/Campaign',
-      { request: pb.CampaignRequest, response: pb.CampaignResponse },
-      composedHandler(context, waiterChannel, pb.CampaignRequest, campaign, 'waits'),
+    unbounded(
+      unary(
+        context,
+        '/v3electionpb.Election/Campaign',
+        { request: pb.CampaignRequest, response: pb.CampaignResponse },
+        composedHandler(context, waiterChannel, pb.CampaignRequest, campaign, 'waits'),
+      ),
     ),
     unary(
       context,
@@ -178,7 +181,7 @@ export function electionMethods(
         return kvs[0] === undefined ? throwUnknown('election: no leader') : { header, kv: kvs[0] }
       }),
     ),
-    observe(context, guard, channel),
+    unbounded(observe(context, guard, channel)),
     unary(
       context,
       '/v3electionpb.Election/Resign',

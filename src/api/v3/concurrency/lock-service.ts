@@ -1,4 +1,5 @@
 import type { MemoryChannel } from '../../../net/grpc/memory-channel.js'
+import { unbounded } from '../../../net/grpc/typed-methods.js'
 import type { RpcMethod } from '../../../ports/rpc.js'
 import * as pb from '../../../wire/v3lockpb.js'
 import { type ServiceContext, unary } from '../method.js'
@@ -19,11 +20,13 @@ async function lock(
 /** The Lock service. */
 export function lockMethods(context: ServiceContext, channel: MemoryChannel): RpcMethod[] {
   return [
-    unary(
-      context,
-      '/v3lockpb.Lock/Lock',
-      { request: pb.LockRequest, response: pb.LockResponse },
-      composedHandler(context, channel, pb.LockRequest, lock, 'waits'),
+    unbounded(
+      unary(
+        context,
+        '/v3lockpb.Lock/Lock',
+        { request: pb.LockRequest, response: pb.LockResponse },
+        composedHandler(context, channel, pb.LockRequest, lock, 'waits'),
+      ),
     ),
     unary(
       context,

@@ -1,4 +1,5 @@
 import { STATUS } from '../../../net/grpc/status.js'
+import { unbounded } from '../../../net/grpc/typed-methods.js'
 import { watchClientTraits } from '../../../net/grpc/watch-client-traits.js'
 import type { RpcFailure, RpcMethod } from '../../../ports/rpc.js'
 import type { Encodable } from '../../../wire/codec.js'
@@ -76,5 +77,5 @@ export function watchMethods(context: ServiceContext, guard: LeaderGuard): RpcMe
         }
       },
     ),
-  ]
+  ].map(unbounded)
 }

@@ -13,6 +13,7 @@ import type { Duplex } from 'node:stream'
 import type { HttpAccess } from '../../../base/net/http-access.js'
 import { MemoryBudget } from '../../../base/scheduling/memory-budget.js'
 import { holdOutput } from '../response/held-output.js'
+import { OpenResponses, type RequestStage } from '../response/open-responses.js'
 import {
   type Body,
   type ChunkListener,
@@ -36,6 +37,8 @@ interface FastPathOptions {
   readonly access: HttpAccess
   /** Default: unlimited. */
   readonly budget?: MemoryBudget
+  /** Tracks the requests in flight. Default: nothing waits for them. */
+  readonly openAnswers?: OpenResponses
   /** Hands a connection to Node's HTTP server, with the bytes that are not processed. */
   readonly fallback: (socket: Duplex, rest: Buffer | undefined) => void
 }
@@ -52,6 +55,7 @@ class FastPath {
   readonly calls: PostRoutes | undefined
   readonly fallback: (socket: Duplex, rest: Buffer | undefined) => void
   readonly budget: MemoryBudget
+  readonly openAnswers: OpenResponses
   readonly parser: SimpleRequestParser
   readonly headerCache = new HeaderCache()
   #unflushed: FastPathConnection[] = []
@@ -61,7 +65,8 @@ class FastPath {
     for (const connection of unflushed) connection.flushOutput()
   }
 
-  constructor({ keys, calls, access, budget, fallback }: FastPathOptions) {
+  constructor({ keys, calls, access, budget, openAnswers, fallback }: FastPathOptions) {
+    this.openAnswers = openAnswers ?? new OpenResponses()
     this.budget = budget ?? new MemoryBudget()
     this.keys = keys
     this.calls = calls
@@ -109,7 +114,10 @@ class FastPathConnection implements Reply, ChunkWriter {
   readonly #onData = (chunk: Buffer): void => this.#read(chunk)
   readonly #onDrain = (): void => this.#drained()
   readonly #onEnd = (): void => this.#ended()
-  readonly #onClose = (): void => this.#closed()
+  readonly #onClose = (): void => {
+    this.#fastPath.openAnswers.removeConnection(this)
+    this.#closed()
+  }
 
   constructor(fastPath: FastPath, socket: Socket) {
     this.#fastPath = fastPath
@@ -120,6 +128,15 @@ class FastPathConnection implements Reply, ChunkWriter {
     socket.on('drain', this.#onDrain)
     socket.on('end', this.#onEnd)
     socket.on('close', this.#onClose)
+    fastPath.openAnswers.addConnection(this)
+  }
+
+  get stage(): RequestStage {
+    if (this.#socket.destroyed) return 'idle'
+    if (this.#listener !== undefined && !this.#isFinite) return 'unbounded'
+    const hasOutput = this.#outgoing !== '' || this.#socket.writableLength > 0
+    if (this.#state === 'responding' || hasOutput) return 'responding'
+    return this.#partial === undefined ? 'idle' : 'receiving'
   }
 
   get authorization(): string {
@@ -255,15 +272,21 @@ class FastPathConnection implements Reply, ChunkWriter {
     this.#respond(`${start}${etcdIndex}\r\nX-Raft-Index: ${raftIndex}${end}`, body, isAscii)
   }
 
+  /** Whether the connection closes after a response that has no `Connection` header of its own. */
+  get #addsCloseLine(): boolean {
+    if (this.#closedBy !== undefined) return this.#closedBy === 'request'
+    return this.#fastPath.openAnswers.isDraining
+  }
+
   get #closeLine(): string {
-    return this.#closedBy === 'request' ? 'Connection: close\r\n' : ''
+    return this.#addsCloseLine ? 'Connection: close\r\n' : ''
   }
 
   /** `head` ends with `Content-Length: `. */
   #respond(head: string, body: string, isAscii: boolean): void {
     if (this.#state === 'gone' || !this.#socket.writable) return
     const bytes = isAscii ? body.length : Buffer.byteLength(body)
-    const end = this.#closedBy === 'request' ? `\r\n${this.#closeLine}\r\n` : HEADERS_END
+    const end = this.#addsCloseLine ? `\r\n${this.#closeLine}\r\n` : HEADERS_END
     if (this.#outgoing === '') {
       this.#fastPath.flushSoon(this)
       this.#outgoing = `${head}${bytes}${end}${body}`
@@ -275,7 +298,7 @@ class FastPathConnection implements Reply, ChunkWriter {
 
   /** No request may run after a response with `Connection: close` (RFC 9112 9.6). */
   #responded(): void {
-    if (this.#closedBy !== undefined) {
+    if (this.#closedBy !== undefined || this.#fastPath.openAnswers.isDraining) {
       this.flushOutput()
       this.#closed()
       this.#socket.destroySoon()
@@ -355,6 +378,7 @@ class FastPathConnection implements Reply, ChunkWriter {
     socket.off('drain', this.#onDrain)
     socket.off('end', this.#onEnd)
     socket.off('close', this.#onClose)
+    this.#fastPath.openAnswers.removeConnection(this)
     clearTimeout(this.#timer)
     const rest = this.#partial?.stop() ?? this.#rest
     this.#rest = undefined

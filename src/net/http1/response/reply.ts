@@ -3,6 +3,7 @@ import type { ServerResponse } from 'node:http'
 import type { Duplex } from 'node:stream'
 import { etcdAuthorizationOf } from '../request/etcd-authorization.js'
 import { destroyOnHalfClose } from './half-close.js'
+import { markUnbounded } from './open-responses.js'
 import { beginResponse, type HeaderList, JSON_TYPE, sendResponse } from './send.js'
 
 /** The credentials that a request presents, not yet verified. */
@@ -132,6 +133,7 @@ export class NodeReply implements Reply, ChunkWriter {
 
   beginWatch(baseHeaders: HeaderList, indexes: IndexHeaders, listener: ChunkListener): ChunkWriter {
     destroyOnHalfClose(this.response.req, this.response)
+    markUnbounded(this.response)
     return this.beginChunked(baseHeaders, indexes, listener)
   }
 

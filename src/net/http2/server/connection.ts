@@ -181,6 +181,17 @@ export class Http2Connection<Parsed> implements FrameSink, SenderOwner, StreamHo
     return this.#remoteAddress
   }
 
+  /** Whether the client may open further streams, or has not yet confirmed that it will not. */
+  get acceptsStreams(): boolean {
+    return (this.#state === 'reading' || this.#state === 'draining') && !this.#streams.isFinal
+  }
+
+  /** Whether an open stream satisfies `test`. A stream is open until its last frame is sent. */
+  hasStream(test: (stream: Http2Stream) => boolean): boolean {
+    for (const stream of this.#streams.all()) if (test(stream)) return true
+    return false
+  }
+
   /** Graceful shutdown: accepts no new streams, and lets open ones finish (RFC 9113 6.8). */
   drain(): void {
     if (this.#state !== 'reading') return
