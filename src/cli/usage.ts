@@ -107,7 +107,7 @@ export function groupedCommands<Run>({
 
 function commandLines(command: Command<unknown>): string {
   const groups = groupedCommands(command)
-  // An extension must not change the lines of etcd's commands.
+  // The commands that this project adds must not change the help lines of etcd's commands.
   const names = groups
     .flatMap(([, commands]) => commands.filter((one) => one.isExtension !== true))
     .map((one) => nameOf(one).length)

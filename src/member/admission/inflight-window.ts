@@ -94,7 +94,9 @@ export class InflightWindow {
     return this.#sentOffset
   }
 
-  /** Call this after the last `onSent` of an event-loop iteration. May start a round. */
+  /**
+   * Call this after the last `onSent` of an event-loop iteration. Starts a round if none is open.
+   */
   onFlushed(nowMs: number): void {
     if (this.#roundOffset > 0) return
     this.#roundOffset = this.#sentOffset

@@ -5,12 +5,13 @@ import type { ReplicatedState } from '../replicated-state.js'
 import type { StartPoint } from './start-point.js'
 
 /**
- * The other members that the committed Raft log removes. Linear in the number of its entries.
+ * The other members that the committed Raft log removes. The cost is linear in the number of its
+ * entries.
  *
  * A start replays the membership from the last snapshot, so it passes through states that still
- * list them. After `--force-new-cluster` they may be running in the old cluster, under the same
- * cluster id. A connection would take over the streams of this member's original, receive its
- * forwarded writes, and acknowledge entries in its name.
+ * list those members. After `--force-new-cluster` they may be running in the old cluster, under the
+ * same cluster id. If this member is a copy, a connection to them would take over the streams of
+ * the original member, receive its forwarded writes, and acknowledge entries in its name.
  */
 export function removedAtStart(
   { id, snapshot, storage }: Pick<StartPoint, 'id' | 'snapshot' | 'storage'>,

@@ -61,7 +61,8 @@ interface CatchUpOptions {
 
 /**
  * Catches up unsynced watchers: from the recent events in memory if those reach back far enough,
- * otherwise from the MVCC store. One read at a time is in flight, shared by nearby watchers.
+ * otherwise from the MVCC store. One read at a time is in flight, and watchers at nearby revisions
+ * share it.
  */
 export class CatchUp {
   readonly #history: WatchHistory

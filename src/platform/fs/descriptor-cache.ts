@@ -62,7 +62,10 @@ export class DescriptorCache {
     return file
   }
 
-  /** A failed read is fatal, so a process without free descriptors gives up the idle ones first. */
+  /**
+   * Opens a file. A failed read is fatal, so if the process has no free descriptor, the idle cached
+   * descriptors are closed first.
+   */
   #openOrMakeRoom(id: number): number {
     try {
       return this.#open(id)

@@ -16,7 +16,10 @@ export interface ClientRedirection {
   readonly fullDiskGate: FullDiskGate
 }
 
-/** Sends the clients of an unhealthy member elsewhere. `onChange` reports the start and the end. */
+/**
+ * Sends the clients of an unhealthy member to other members. Calls `onChange` when redirection
+ * starts or stops.
+ */
 export function redirectClients(
   member: Member,
   metrics: Metrics,

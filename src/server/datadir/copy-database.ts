@@ -49,7 +49,7 @@ export async function copyDatabase(path: string, copy: DatabaseCopy): Promise<nu
       inChunks(databaseEntries(from, index), (copied) => copy.onProgress?.(copied, bytes))
     return await build(copy, chunks).catch((error: unknown) => {
       if (!(error instanceof RowsNotInOrder)) throw error
-      // etcd runs on such a file.
+      // Only warn, because etcd runs on such a file.
       const warning = 'the keys in the database file are out of order; sorting them during the copy'
       copy.log?.warn(warning, { path })
       return build(copy, (engine) => withRowsSorted(engine, chunks()))

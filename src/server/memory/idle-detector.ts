@@ -5,7 +5,10 @@ const IDLE_CPU_SHARE = 0.15
  * than that, and allocates tens of megabytes for them.
  */
 const IDLE_ENTRIES_MAX = 100
-/** So do more applied bytes per second: a few large values make V8 collect the whole heap. */
+/**
+ * A member that applies more bytes per second than this is not idle either: a few large values make
+ * V8 collect the whole heap.
+ */
 const IDLE_BYTES_MAX = 1024 * 1024
 /**
  * Consecutive idle samples required, so that a short gap in traffic does not trigger a collection.

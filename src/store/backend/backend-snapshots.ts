@@ -95,7 +95,10 @@ export class BackendSnapshots {
     }
   }
 
-  /** etcd's Hash over all buckets. On a closed backend it returns an error, without `done`. */
+  /**
+   * Computes etcd's Hash over all buckets. On a closed backend, returns an error and does not call
+   * `done`.
+   */
   hash(done: (hash: number) => void): DaemonError | undefined {
     const { reads } = this.#options
     if (reads.isClosed) return reads.rejection()

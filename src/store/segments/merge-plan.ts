@@ -12,7 +12,7 @@ const SMALL_SHARE = 1 / 8
 /** The open segment is sealed for a merge only if that frees this share of the full size. */
 const OPEN_GARBAGE_SHARE = 1 / 16
 
-/** At this point a merge writes no more than it frees. */
+/** Whether a merge of the segment would write no more bytes than it frees. */
 export const isMostlyGarbage = ({ garbageBytes, liveBytes }: SegmentSizes): boolean =>
   garbageBytes >= liveBytes
 

@@ -21,8 +21,8 @@ import type { WalDone, WalOptions, WalWrite } from './wal-options.js'
 /** A durable write that takes longer is logged, ms. */
 const EXPECTED_SYNC_MS = 1000
 /**
- * Preallocation writes every byte twice, to save a commit of the file system's journal per write.
- * From this mean write size on, the zeros are larger than that commit.
+ * Preallocation writes every byte twice, to save one commit of the file system's journal per write.
+ * From this mean write size on, writing the zeros costs more than that commit.
  */
 const BULK_BYTES_MIN = 16 * 1024
 /** Approximate number of recent writes in that moving average. */

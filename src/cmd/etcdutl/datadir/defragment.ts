@@ -39,7 +39,7 @@ function compactOwn({ engine }: WritableBackend): Promise<unknown> {
 
 /** Defragments as a running member does. */
 async function mergeSegments(engine: KeyValueEngine): Promise<void> {
-  // A failure also reaches the callbacks.
+  // A backend failure needs no handler here, because it also reaches the callbacks.
   const backend = new Backend({ engine, defer: setImmediate, onFailure: () => undefined })
   await promisedVoid((done) => backend.restoreRows({ restoreRow: () => undefined }, done))
   await promisedVoid((done) => backend.defragment(done))

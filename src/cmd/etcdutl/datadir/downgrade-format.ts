@@ -28,7 +28,7 @@ export async function downgradeFormat(dataDir: string, log: Log): Promise<void> 
   const member = join(dataDir, 'member')
   await changeBackend(dataDir, log, async ({ engine, engines }) => {
     const store = await rowsOfEngine(engine, join(member, LIVE))
-    // These may have format 2. The leader sends a snapshot again if the member needs one.
+    // Staged backends may have format 2. The leader sends a snapshot again if the member needs one.
     await discardStaged(engines, Number.POSITIVE_INFINITY)
     await buildEngine(engines, INSTALLING, (target) => copyBuckets(store, target))
     await store.close()

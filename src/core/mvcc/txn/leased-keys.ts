@@ -40,7 +40,10 @@ export class LeasedKeys {
     this.#state = state
   }
 
-  /** Takes one step. Returns false if more remain, for a later event-loop iteration. */
+  /**
+   * Takes one step of the walk. Returns false if more steps remain: call it again in a later
+   * event-loop iteration.
+   */
   prepare(lease: LeaseKeys): boolean {
     const { currentRevision: revision, index } = this.#state
     const stepKeysMax = threshold('lease/step-keys', STEP_KEYS_MAX)
