@@ -35,10 +35,16 @@ const STREAM_BYTES = 24 * 1024
 /** A larger response is converted in chunks, as fast as its client reads. */
 const WHOLE_BYTES_MAX = 256 * 1024
 
-/** All streams together convert one chunk per event-loop iteration. */
+/**
+ * Settles when the latest chunk may be converted. All streams together convert one chunk per
+ * event-loop iteration.
+ */
 let lastChunk: Promise<unknown> = Promise.resolve()
 
-/** Emptied once it is written, because a waiting loop retains its last item. */
+/**
+ * An encoded response. Its bytes are dropped once it is written, because a waiting loop retains its
+ * last item.
+ */
 type Message = { bytes: Uint8Array }
 const WRITTEN = new Uint8Array(0)
 

@@ -15,8 +15,8 @@ export const lineSizes = new WeakMap<Duplex, number[]>()
 
 /**
  * Sends each line as one frame, because some clients parse each frame as JSON, and pauses the
- * response while the socket is congested. Only a unary response has no entry in `sizes`. It is
- * fragmented if it does not fit into memory.
+ * response while the socket is congested. Only a unary response has no entry in `sizes`. Such a
+ * response is fragmented if it does not fit into memory.
  */
 export function sendLines(
   response: IncomingMessage,

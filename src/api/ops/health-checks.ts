@@ -76,7 +76,8 @@ interface Check {
 const readCheck = (kind: 'linearizable' | 'serializable'): Check => ({
   name: `${kind}_read`,
   run: async (source) => {
-    // Part of this check, so that a probe that excludes it still needs no quorum.
+    // The health state is part of this check, so that a probe that excludes the check needs no
+    // quorum.
     const state = source.healthState()
     if (kind === 'linearizable' && state !== 'healthy') return describeUnhealthy(state)
     try {

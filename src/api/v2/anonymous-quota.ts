@@ -3,7 +3,10 @@ import { NODE_BYTES } from '../../core/v2store/tree.js'
 import type { KeyOperation } from './key-request.js'
 import type { V2Outcome, V2Source } from './source.js'
 
-/** Writes up to this size cannot fill the event history, and evict its large events. */
+/**
+ * A write up to this size does not count against the quota of the event history. Such writes cannot
+ * fill the history, and they evict its large events.
+ */
 const SMALL_WRITE_BYTES = 1024
 /** Extra space for users and roles, so that v2 authentication can still be enabled. */
 const AUTH_RESERVE_BYTES = 64 * 1024
@@ -27,7 +30,8 @@ export function proposeWithinQuota(
   function fits({ Path, Val }: KeyOperation, bytes: number): boolean {
     const store = source.store()
     const isSmall = Path.length + Val.length <= SMALL_WRITE_BYTES
-    // Heartbeats and TTL refreshes continue in a full store.
+    // Small updates that do not grow a value, such as heartbeats and TTL refreshes, continue when
+    // the quota is used up.
     if (isSmall && Val.length <= (store.peek(Path)?.length ?? -1)) return true
     const usedBytes = Math.max(store.treeBytes, isSmall ? 0 : store.historyBytes())
     const reserveBytes = Path.startsWith(AUTH_NAMESPACE) ? AUTH_RESERVE_BYTES : 0

@@ -10,7 +10,7 @@ import type { ProposalOutcome } from './served-member.js'
 
 type Call = Pick<CallContext, 'metadata'>
 
-/** The errors of a request that waited for a leader in vain. */
+/** The errors of a request that waited for a leader without success. */
 const OUTAGE_CODES: readonly ErrorCode[] = [
   'LEADER_CHANGED',
   'TIMEOUT',
@@ -24,7 +24,7 @@ export function failureOf(code: ErrorCode, text?: string): RpcFailure {
   return { status: grpc as GrpcStatus, message: text ?? message }
 }
 
-/** The code of a failure, if its request waited for a leader in vain. */
+/** The code of a failure, if it is one of the `OUTAGE_CODES`. */
 export const outageCodeOf = ({ message }: RpcFailure): ErrorCode | undefined =>
   OUTAGE_CODES.find((code) => errors[code].message === message)
 
@@ -44,8 +44,9 @@ export function failureWithoutEffect(call: Call, code: ErrorCode): RpcFailure {
 }
 
 /**
- * The failure of a read that Go's client does not retry with etcd. A timeout invites a retry only
- * if the call has a deadline, because the client would otherwise block for the whole outage.
+ * The failure of a read that Go's client would not retry if it came from etcd. After a timeout, the
+ * status makes the client retry only if the call has a deadline, because the client would otherwise
+ * block for the whole outage.
  */
 export function failureOfRead(call: CallContext, code: ErrorCode): RpcFailure {
   const isPrompt = code === 'LEADER_CHANGED' || code === 'DISK_FULL'

@@ -61,7 +61,10 @@ const INVALID_STRING: RpcFailure = {
   status: STATUS.INTERNAL,
   message: 'grpc: error unmarshalling request: string field contains invalid UTF-8',
 }
-/** Not proposed as it is. Users whose password was set in another encoding can still log in. */
+/**
+ * A login is exempt from the UTF-8 check, because its request is not proposed as it is. Users whose
+ * password was set in another encoding can therefore still log in.
+ */
 const LOGIN_PATH = '/etcdserverpb.Auth/Authenticate'
 
 /** The request types that can enter the Raft log. A range does so only within a transaction. */

@@ -16,7 +16,8 @@ import { watchMethods } from './watch/watch-service.js'
 /** All methods of the v3 API. Every transport reaches the member through this table. */
 export function serviceMethods(context: ServiceContext, guard: LeaderGuard): readonly RpcMethod[] {
   const channel = internalChannel(context, guard)
-  // A full follower cannot remove the key of a failed waiter, which would then block its queue.
+  // Waiters bypass the full-disk gate. A follower with a full disk could not remove the key of a
+  // waiter that it had failed, and that key would block the queue.
   const waiterChannel = internalChannel({ ...context, fullDiskGate: undefined }, guard)
   return [
     ...kvMethods(context),

@@ -111,7 +111,8 @@ function authenticate(
   const attempt = attemptOf(context, credentials)
   const { remoteAddress } = call
   const wasThrottled = logins.isThrottled(name, remoteAddress)
-  // Otherwise a burst of guesses, all queued before the first has failed, would escape the backoff.
+  // Check the throttle again before the password check. Otherwise a burst of guesses, all queued
+  // before the first has failed, would escape the backoff.
   const mustBackOff = (): boolean => !wasThrottled && logins.isThrottled(name, remoteAddress)
   const caller: PasswordCaller = {
     remoteAddress,

@@ -22,9 +22,11 @@ export function failureOfWork({ onError }: ServiceContext, error: unknown): RpcF
     return failureOfHandler(error, (thrown) => onError?.(thrown))
   }
   const { status, message } = error
-  // Other clients try another member only after UNAVAILABLE, as when etcd has exited.
+  // Keep the status UNAVAILABLE: only after that status, as when etcd has exited, do clients other
+  // than Go's try another member.
   if (message === errors.DISK_FULL.message) return { status, message }
-  // Go's client retries after DEADLINE_EXCEEDED. A waiter then finds its key, if it has put one.
+  // Go's client retries after DEADLINE_EXCEEDED. The retried call then finds its key in the queue,
+  // if the first attempt has put one.
   const isKept = status === STATUS.CANCELLED || status === STATUS.DEADLINE_EXCEEDED
   return { status: isKept ? status : STATUS.UNKNOWN, message }
 }

@@ -69,14 +69,19 @@ export class DelegatedCalls {
     this.#cancelled.signal.addEventListener('abort', work, { once: true })
   }
 
-  /** A read that is the whole work of the client's call, which may therefore be retried. */
+  /**
+   * A read that is all that the client's call does. It fails in a way that lets the client retry.
+   */
   async rangeOnce(request: RangeInit): Promise<rpc.RangeResponse> {
     const result = await this.#tryRange(request)
     if (typeof result === 'string') throw new RpcError(failureOfRead(this.#call, result))
     return result
   }
 
-  /** A waiter's read. Like its watch, it outlasts an outage, until the client's call ends. */
+  /**
+   * A read for a call that waits in a queue. Like that call's watch, it is retried during an
+   * outage, until the client's call ends.
+   */
   async range(request: RangeInit): Promise<rpc.RangeResponse> {
     for (;;) {
       const result = await this.#tryRange(request)

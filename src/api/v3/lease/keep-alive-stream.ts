@@ -99,7 +99,10 @@ export class KeepAliveStream implements RequestListener<LeaseKeepAliveRequest> {
     })
   }
 
-  /** A full follower may fail a JSON keep-alive, but only after it has renewed all its leases. */
+  /**
+   * Whether to fail this JSON keep-alive because the follower's disk is full. That happens only
+   * after all leases of the call have been renewed.
+   */
   #maybeTurnAway(lease: LeaseId): boolean {
     const isLast = this.#isHalfClosed && this.#inFlight + this.#queued.count === 0
     if (!isLast || !(this.#call instanceof MemoryCall)) return false

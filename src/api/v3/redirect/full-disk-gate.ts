@@ -3,7 +3,10 @@ import type { LeaseId } from '../../../base/ids.js'
 import type { StreamCall } from '../../../ports/rpc.js'
 import { failureOf } from '../failures.js'
 
-/** Watches end at this interval, in election timeouts. Some clients reopen them at once. */
+/**
+ * The length of a round, in election timeouts. Watches are ended only once per round, because some
+ * clients reopen them without a backoff.
+ */
 const ROUND_TIMEOUTS = 0.5
 /** The most leases whose clients get an error. Renewals of further leases succeed. */
 const LEASES_MAX = 10_000
@@ -55,8 +58,9 @@ export class FullDiskGate {
   }
 
   /**
-   * Whether the client of this lease must get an error, which is all that moves an idle Patroni.
-   * True only once per lease: a client that returns has no other member, and must keep its lease.
+   * Whether the client of this lease must get an error, which is the only thing that makes an idle
+   * Patroni try another member. True only once per lease: a client that returns has no other
+   * member, and must keep its lease.
    */
   maybeRejectRenewal(lease: LeaseId): boolean {
     const leases = this.#rejectedLeases

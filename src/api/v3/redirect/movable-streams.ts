@@ -8,7 +8,10 @@ import type { LeaseKeepAliveRequest } from '../../../wire/rpc.js'
 /** Election timeouts for which a stream must be stuck on a redirecting member to be moved. */
 const KEEP_ALIVE_TIMEOUTS = 0.5
 const WATCH_TIMEOUTS = 1.5
-/** The same for a watch stream that was opened meanwhile. Its client may have no other endpoint. */
+/**
+ * The same for a watch stream that was opened while the member was already redirecting. The time is
+ * longer, because that stream's client may have no other endpoint.
+ */
 const RETURNED_WATCH_TIMEOUTS = 10
 /** Finished streams are dropped when the list has doubled, and at this interval. */
 const SWEEP_TICKS = 50
@@ -85,8 +88,9 @@ export class MovableStreams {
   }
 
   /**
-   * The stream moves only if its client has asked for that. `sendProgress` runs first, or a quiet
-   * watch would resume from its last event, which may have been compacted.
+   * Registers a watch stream, which is moved only if its client has asked for that. `sendProgress`
+   * runs before the move. Otherwise a quiet watch would resume from its last event, which may have
+   * been compacted.
    */
   addWatch(call: CallContext, sendProgress: () => void): void {
     const needsLeader = call.metadata('hasleader') === 'true'

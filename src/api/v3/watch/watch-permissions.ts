@@ -46,8 +46,8 @@ export function watchPermissions(
   }
   return {
     /**
-     * Authenticates the caller of watches that are older than authentication itself, usually by its
-     * certificate. Returns false if there are none.
+     * Authenticates the caller of watches that were created before authentication was enabled,
+     * usually by its certificate. Returns false if there are no such watches.
      */
     maybeIdentify: () => {
       if (!member.auth.isEnabled || !hasUncheckedWatches) return false

@@ -34,11 +34,13 @@ export function watchMethods(context: ServiceContext, guard: LeaderGuard): RpcMe
         const maybeEnd = (): void => {
           if (!mayEnd || !hasCanceled || stream.watcherCount > 0) return
           close()
-          // No error: behind a proxy, some clients would see only that, and miss the result.
+          // End without an error: behind a proxy, some clients would see only the error, and miss
+          // the response that cancelled the watch.
           call.end()
         }
         const prepareResume = (revision: number): void => {
-          // etcd's 3.4 client resumes at the notified revision, and would get its events again.
+          // Skip watchers that have just received this revision's events: etcd's 3.4 client resumes
+          // at the notified revision, and would get them again.
           for (const watcher of stream.watchers())
             if (watcher.isSyncedAt(revision) && watcher.sentRevision < revision)
               stream.sendProgress(watcher.id)
