@@ -1,10 +1,12 @@
+import { unpooled } from '../../base/bytes/buffer-pool.js'
 import { invariant } from '../../base/invariant.js'
 import { CANCELLED } from '../../net/grpc/call-failures.js'
 import type { CallMemory } from '../../net/grpc/call-memory.js'
 import { DEFAULT_GRPC_LIMITS } from '../../net/grpc/limits.js'
 import type { RpcMethod } from '../../ports/rpc.js'
+import type { FrameHeader } from './frame-header.js'
 import { type CallerIdentity, HAS_DEADLINE, sharedClockOffsetMs, TO_MAIN } from './frame-kinds.js'
-import type { FrameHeader, FrameLink } from './frame-link.js'
+import type { FrameLink } from './frame-link.js'
 import { WorkerCall, type WorkerCallHost } from './worker-call.js'
 import { WorkerCaller } from './worker-caller.js'
 
@@ -46,7 +48,10 @@ export class CallDispatcher implements WorkerCallHost {
     switch (kind) {
       case TO_MAIN.CALL: {
         const from = header.flags === HAS_DEADLINE ? start + DEADLINE_BYTES : start
-        this.#begin(header, bytes, start).onRequest(bytes, from, end)
+        const call = this.#begin(header, bytes, start)
+        const body = header.body?.[0]
+        if (body === undefined) call.onRequest(bytes, from, end)
+        else call.onRequest(unpooled(body), 0, body.length)
         return true
       }
       case TO_MAIN.OPEN:

@@ -1,15 +1,19 @@
 import type { Duplex } from 'node:stream'
+import type { Part } from '../../base/bytes/buffer-pool.js'
 import { errors } from '../../base/errors.js'
 import { invariant } from '../../base/invariant.js'
 import type { Http2Call } from '../../net/grpc/http2-call.js'
 import type { GrpcStatus, RequestListener, RpcFailure, RpcMethod } from '../../ports/rpc.js'
 import type { Codec } from '../../wire/codec.js'
+import { PADDED_BYTES_MIN } from '../../wire/padded-buffer.js'
 import type { Reader } from '../../wire/reader.js'
 import type { Writer } from '../../wire/writer.js'
 import { CallerIds } from './caller-ids.js'
+import { BODY_MEMORY, FRAME_HEADER_BYTES, type FrameHeader } from './frame-header.js'
 import { HAS_DEADLINE, sharedClockOffsetMs, TO_MAIN, TO_WORKER } from './frame-kinds.js'
-import { FRAME_HEADER_BYTES, type FrameHeader, type FrameLink } from './frame-link.js'
+import type { FrameLink } from './frame-link.js'
 import { RelayedChunks } from './relayed-chunks.js'
+import { receiveResponses } from './stream-responses.js'
 
 /** Request bytes that may wait for the main thread. Beyond it, new calls are rejected. */
 export const WAITING_BYTES_MAX = 64 << 20
@@ -39,6 +43,15 @@ const BYTES = {
   decode: (bytes: Uint8Array) => bytes,
 } as unknown as Codec<unknown, unknown>
 
+/** The parts of a `REPLY`: its body, or else its payload unless that is small. */
+function partsOf(response: unknown): readonly Part[] | undefined {
+  if (Array.isArray(response)) return response
+  return (response as Uint8Array).length > COPIED_BYTES_MAX ? [response as Uint8Array] : undefined
+}
+
+/** Such a request spans HTTP/2 frames, so it has a buffer of its own, which never changes. */
+const isLarge = (request: Uint8Array): boolean => request.length >= PADDED_BYTES_MIN
+
 /** A call that was passed to the main thread. It keeps its slot until the main thread ends it. */
 interface RelayedCall {
   readonly call: Http2Call
@@ -64,6 +77,10 @@ export class CallRelay {
   #queuedBytes = 0
   readonly #clockOffsetMs = sharedClockOffsetMs()
   readonly #waitingBytesMax: number
+  readonly #send = (slot: number, parts: readonly Part[], needsSync: boolean): void => {
+    this.#at(slot).call.sendEncoded(parts)
+    if (needsSync) this.#sync(slot)
+  }
 
   constructor(
     link: FrameLink,
@@ -86,17 +103,11 @@ export class CallRelay {
   onFrame(header: FrameHeader, bytes: Uint8Array, start: number, end: number): boolean {
     switch (header.kind) {
       case TO_WORKER.REPLY:
-        this.#release(header.id).call.reply(bytes.subarray(start, end))
+        this.#release(header.id).call.reply(header.body ?? bytes.subarray(start, end))
         return true
-      case TO_WORKER.SEND: {
-        const contentEnd = start + header.number
-        const parts = [bytes.subarray(start, contentEnd)]
-        const view = new DataView(bytes.buffer, bytes.byteOffset)
-        for (let at = contentEnd; at < end; at += 4) {
-          this.#calls[view.getUint32(at, true)]?.call.sendEncoded(parts)
-        }
+      case TO_WORKER.SEND:
+        receiveResponses(header, bytes.subarray(start, end), this.#send)
         return true
-      }
       case TO_WORKER.END: {
         const { call, chunks } = this.#release(header.id)
         if (chunks === undefined) call.end()
@@ -121,7 +132,7 @@ export class CallRelay {
         return true
       }
       case TO_WORKER.CHUNK:
-        this.#at(header.id).chunks?.add(bytes.subarray(start, end))
+        this.#at(header.id).chunks?.add(header.body ?? [])
         return true
       default:
         return false
@@ -141,8 +152,7 @@ export class CallRelay {
     return {
       ...codecs,
       kind,
-      inParts: (response) =>
-        (response as Uint8Array).length > COPIED_BYTES_MAX ? [response as Uint8Array] : undefined,
+      inParts: partsOf,
       inChunks: (response) => (response instanceof RelayedChunks ? response : undefined),
       handle: (_request, call, bytes) => this.#call(tag, call as unknown as Http2Call, bytes),
     }
@@ -153,7 +163,7 @@ export class CallRelay {
       this.#begin(TO_MAIN.CALL, tag, call, request)
     else if (this.#isFull) call.fail(TOO_MANY)
     else {
-      const queued = { tag, call, request: new Uint8Array(request) }
+      const queued = { tag, call, request: isLarge(request) ? request : new Uint8Array(request) }
       this.#queued.add(queued)
       this.#queuedBytes += FRAME_HEADER_BYTES + request.length
       call.onCancel(() => this.#dequeue(queued))
@@ -211,6 +221,8 @@ export class CallRelay {
     this.#calls[slot] = relayed
     call.onCancel(() => this.#cancel(relayed, slot))
     const hasDeadline = call.deadlineMs !== Number.POSITIVE_INFINITY
+    const hasBody = request !== undefined && isLarge(request)
+    if (hasBody) link.attach([request], BODY_MEMORY.OWNED)
     const writer = link.begin(kind, tag, slot, caller, hasDeadline ? HAS_DEADLINE : 0)
     if (hasDeadline) {
       writer.reserve(8)
@@ -219,7 +231,7 @@ export class CallRelay {
       view.setFloat64(0, call.deadlineMs + this.#clockOffsetMs)
       writer.position += 8
     }
-    if (request !== undefined) writer.raw(request)
+    if (request !== undefined && !hasBody) writer.raw(request)
     link.end()
     return slot
   }

@@ -1,7 +1,7 @@
 /**
  * The protocol between a worker thread and the main thread. The worker assigns each call a slot.
  * The main thread ends every call, even a cancelled one, with `REPLY`, `END` or `FAIL`, which frees
- * the slot.
+ * the slot. A large request or response is the frame's body, not its payload. Kind 0 is `BODY`.
  */
 
 /** Frames from a worker thread to the main thread. */
@@ -35,7 +35,7 @@ export const TO_MAIN = {
 export const TO_WORKER = {
   /** One response and the end of the call. */
   REPLY: 1,
-  /** One response for several calls. `number` is its length, and the calls' slots follow it. */
+  /** One response for several calls; see stream-responses.ts. */
   SEND: 2,
   END: 3,
   /** `tag` is the status, the payload its message. */

@@ -1,39 +1,23 @@
-import { bytesOf, type Part } from '../../base/bytes/buffer-pool.js'
-import { ownedBytes } from '../../base/bytes/owned-bytes.js'
+import {
+  acquirePart,
+  bytesOf,
+  type Part,
+  POOLED_BYTES_MAX,
+  releaseParts,
+} from '../../base/bytes/buffer-pool.js'
 import { invariant } from '../../base/invariant.js'
 import type { MemoryBudget } from '../../base/scheduling/memory-budget.js'
 import { Writer } from '../../wire/writer.js'
+import { BODY, FRAME_HEADER_BYTES, writeUint32 } from './frame-header.js'
+import { FrameReader, type FrameReceiver } from './frame-reader.js'
 import type { RingReader, RingWriter } from './ring-buffer.js'
 
-/**
- * The frame header, little-endian: payload length (4 bytes), kind (1), tag (1), flags (2), id (4)
- * and number (4).
- */
-export const FRAME_HEADER_BYTES = 16
+export type { FrameHeader } from './frame-header.js'
+
 /** This much buffered output is flushed immediately. */
 const FLUSH_BYTES = 65_536
-/** Bytes read from the ring at once, and per event-loop iteration. */
-const READ_BYTES_MAX = 65_536
+/** Bytes read from the ring per event-loop iteration. */
 const QUANTUM_BYTES = 262_144
-
-/** A frame header. The object is reused for all frames, so copy any value that you keep. */
-export interface FrameHeader {
-  readonly kind: number
-  /** A method index or a status, depending on the kind. */
-  readonly tag: number
-  readonly flags: number
-  /** Of a call, a connection or a tunnel. */
-  readonly id: number
-  readonly number: number
-}
-
-/** Receives each frame in order. It may keep `bytes`, which are never overwritten. */
-export type FrameReceiver = (
-  header: FrameHeader,
-  bytes: Uint8Array,
-  start: number,
-  end: number,
-) => void
 
 /** Wakes the thread at the other end, and is woken by it. */
 export interface Wakeup {
@@ -61,24 +45,21 @@ export class FrameLink {
   readonly #incoming: RingReader
   readonly #outgoing: RingWriter
   readonly #wakeup: Wakeup
-  readonly #onFrame: FrameReceiver
+  readonly #reader: FrameReader
   readonly #budget: MemoryBudget | undefined
   readonly #writer = new Writer(2 * FLUSH_BYTES)
-  readonly #header = { kind: 0, tag: 0, flags: 0, id: 0, number: 0 }
-  #waiting: Uint8Array[] = []
+  #waiting: Part[] = []
+  /** How much of the first waiting part is in the ring. */
+  #sentBytes = 0
   #waitingBytes = 0
   /** Offset of the frame that is being written; -1 if there is none. */
   #start = -1
-  /** The payload of `sendShared`, while its frame is open. */
-  #shared: readonly Part[] | undefined
-  #sharedBytes = 0
-  #sharedStart = 0
+  /** The last frame, while `reopen` can extend it: its key and its offset. */
+  #lastKey: readonly Part[] | undefined
+  #lastStart = 0
   #isScheduled = false
   #isClosed = false
   #drainListener: (() => void) | undefined
-  /** A partially received frame. */
-  #partial: Uint8Array | undefined
-  #partialBytes = 0
   readonly #flushScheduled = (): void => {
     this.#isScheduled = false
     this.flush()
@@ -90,7 +71,7 @@ export class FrameLink {
     this.#incoming = incoming
     this.#outgoing = outgoing
     this.#wakeup = wakeup
-    this.#onFrame = onFrame
+    this.#reader = new FrameReader(incoming, onFrame)
     wakeup.onWake(() => this.#onWakeup())
   }
 
@@ -115,13 +96,12 @@ export class FrameLink {
     this.#waiting = []
     this.#budget?.release('output', this.#waitingBytes)
     this.#waitingBytes = 0
-    this.#partial = undefined
   }
 
   /** Begins a frame. Write its payload to the writer, and then call `end` or `abort`. */
   begin(kind: number, tag: number, id: number, number = 0, flags = 0): Writer {
     invariant(this.#start < 0, 'one frame is written at a time')
-    if (this.#shared !== undefined) this.#endShared()
+    this.#lastKey = undefined
     if (!this.#isScheduled) {
       this.#isScheduled = true
       void resolved.then(this.#flushScheduled)
@@ -141,12 +121,27 @@ export class FrameLink {
     return writer
   }
 
-  end(): void {
+  /** Ends a frame. With a `key`, it can be extended until the next frame or flush. */
+  end(key?: readonly Part[]): void {
     const writer = this.#writer
     const start = this.#start
     writeUint32(writer.buffer, start, writer.position - start - FRAME_HEADER_BYTES)
     this.#start = -1
+    this.#lastKey = key
+    this.#lastStart = start
     if (writer.position >= FLUSH_BYTES) this.flush()
+  }
+
+  /** The key of the last frame, if that frame can still be extended. */
+  get lastKey(): readonly Part[] | undefined {
+    return this.#lastKey
+  }
+
+  /** Continues the payload of the last frame. Call `end` afterwards. */
+  reopen(): Writer {
+    invariant(this.#lastKey !== undefined, 'only a frame with a key is extended')
+    this.#start = this.#lastStart
+    return this.#writer
   }
 
   /** Discards what was written since `begin`. */
@@ -163,173 +158,99 @@ export class FrameLink {
   }
 
   /**
-   * Sends one payload to many calls. If `parts` is the same array as in the previous call, only the
-   * id is appended to that frame. The frame has `number` bytes of payload, followed by the ids.
-   * Returns the payload's length.
+   * Attaches a large payload to the next frame, and takes over its parts. They are copied straight
+   * into the ring, and wait without a copy while it is full. `memory` is one of BODY_MEMORY.
    */
-  sendShared(kind: number, id: number, parts: readonly Part[]): number {
-    const writer = this.#writer
-    if (parts !== this.#shared) {
-      this.begin(kind, 0, 0)
-      const from = writer.position
-      for (const part of parts) writer.raw(bytesOf(part))
-      writeUint32(writer.buffer, this.#start + 12, writer.position - from)
-      this.#shared = parts
-      this.#sharedBytes = writer.position - from
-      this.#sharedStart = this.#start
-      this.#start = -1
-    }
-    if (writer.position + 4 > writer.buffer.length) writer.reserve(4)
-    writeUint32(writer.buffer, writer.position, id)
-    writer.position += 4
-    return this.#sharedBytes
-  }
-  #endShared(): void {
-    this.#shared = undefined
-    this.#start = this.#sharedStart
-    this.end()
+  attach(parts: readonly Part[], memory: number): void {
+    const { buffer } = this.begin(BODY, memory, 0)
+    writeUint32(buffer, this.#start, lengthOf(parts))
+    this.#start = -1
+    this.#writeBuffered()
+    if (this.#isClosed) return
+    for (const part of parts) this.#enqueue(part)
+    this.#sendWaiting()
+    if (this.#outgoing.usedBytes >= FLUSH_BYTES) this.#wakeReader()
   }
 
   /** Passes all buffered frames to the other side now. */
   flush(): void {
-    if (this.#shared !== undefined) this.#endShared()
+    this.#lastKey = undefined
+    this.#writeBuffered()
+    if (this.#waiting.length > 0) this.#sendWaiting()
+    if (this.#outgoing.usedBytes > 0) this.#wakeReader()
+  }
+
+  #wakeReader(): void {
+    if (!this.#isClosed && this.#outgoing.shouldWakeReader()) this.#wakeup.wake()
+  }
+
+  /** Empties the writer into the ring, or into the queue. */
+  #writeBuffered(): void {
     const writer = this.#writer
     const { buffer, position } = writer
-    if (position === 0 || this.#isClosed) {
-      writer.reset()
-      return
+    let sent = this.#isClosed ? position : 0
+    if (sent < position && this.#waiting.length === 0)
+      sent = this.#outgoing.write(buffer, 0, position)
+    if (position - sent > POOLED_BYTES_MAX) {
+      this.#enqueue(buffer.subarray(sent, position))
+      writer.buffer = new Uint8Array(2 * FLUSH_BYTES)
+    } else if (sent < position) {
+      const part = acquirePart(position - sent)
+      bytesOf(part).set(buffer.subarray(sent, position))
+      this.#enqueue(part)
     }
-    let sent = 0
-    if (this.#waiting.length === 0) sent = this.#outgoing.write(buffer, 0, position)
-    if (sent === position) writer.reset()
-    else {
-      const rest = buffer.subarray(sent, position)
-      const owned = ownedBytes(rest)
-      this.#waiting.push(owned)
-      this.#waitingBytes += owned.length
-      this.#budget?.reserve('output', owned.length)
-      // Without a copy, the queue has taken over the buffer.
-      if (owned === rest) writer.buffer = new Uint8Array(2 * FLUSH_BYTES)
-      writer.reset()
-      this.#sendWaiting()
-    }
-    if (this.#outgoing.shouldWakeReader()) this.#wakeup.wake()
+    writer.reset()
+  }
+
+  #enqueue(part: Part): void {
+    this.#waiting.push(part)
+    this.#waitingBytes += part.length
+    this.#budget?.reserve('output', part.length)
   }
 
   #sendWaiting(): void {
     let at = 0
     for (;;) {
-      const bytes = this.#waiting[at]
-      if (bytes === undefined) break
-      const sent = this.#outgoing.write(bytes, 0, bytes.length)
+      const part = this.#waiting[at]
+      if (part === undefined) break
+      const sent = this.#outgoing.write(bytesOf(part), this.#sentBytes, part.length)
       this.#waitingBytes -= sent
       this.#budget?.release('output', sent)
-      if (sent === bytes.length) {
+      this.#sentBytes += sent
+      if (this.#sentBytes === part.length) {
+        this.#sentBytes = 0
         at++
-        continue
-      }
-      this.#waiting[at] = bytes.subarray(sent)
-      if (sent === 0 && this.#outgoing.waitForSpace()) break
+      } else if (sent === 0 && this.#outgoing.waitForSpace()) break
     }
-    if (at > 0) this.#waiting = this.#waiting.slice(at)
+    if (at > 0) releaseParts(this.#waiting.splice(0, at))
   }
 
   #onWakeup(): void {
     if (this.#waiting.length > 0) {
       this.#sendWaiting()
-      if (this.#outgoing.shouldWakeReader()) this.#wakeup.wake()
+      this.#wakeReader()
     }
     if (this.#waiting.length === 0) this.#drainListener?.()
     let receivedBytes = 0
     while (!this.#isClosed) {
-      const bytes = this.#incoming.read(READ_BYTES_MAX)
-      if (bytes === undefined) {
-        if (this.#incoming.sleep()) return
+      const count = this.#reader.read()
+      if (count === 0) {
+        if (this.#incoming.sleep(this.#reader.neededBytes)) return
         continue
       }
       if (this.#incoming.shouldWakeWriter()) this.#wakeup.wake()
-      this.#receive(bytes)
-      receivedBytes += bytes.length
+      receivedBytes += count
       if (receivedBytes < QUANTUM_BYTES) continue
       // Yield to the event loop.
       setImmediate(this.#resume)
       return
     }
   }
-
-  #receive(bytes: Uint8Array): void {
-    let at = 0
-    if (this.#partial !== undefined) {
-      at = this.#continuePartial(bytes)
-      if (at < 0) return
-    }
-    while (at + FRAME_HEADER_BYTES <= bytes.length) {
-      const end = at + FRAME_HEADER_BYTES + readUint32(bytes, at)
-      if (end > bytes.length) break
-      this.#deliver(bytes, at, end)
-      at = end
-    }
-    if (at < bytes.length) this.#storePartial(bytes.subarray(at))
-  }
-
-  /** Stores the start of a frame, in a buffer for the whole frame once its length is known. */
-  #storePartial(rest: Uint8Array): void {
-    const isKnown = rest.length >= FRAME_HEADER_BYTES
-    const length = FRAME_HEADER_BYTES + (isKnown ? readUint32(rest, 0) : 0)
-    this.#partial = new Uint8Array(length)
-    this.#partial.set(rest)
-    this.#partialBytes = rest.length
-  }
-
-  /**
-   * Continues the partial frame. Returns the offset of the next frame, or -1 if it is still
-   * incomplete.
-   */
-  #continuePartial(bytes: Uint8Array): number {
-    let at = 0
-    for (;;) {
-      const partial = this.#partial as Uint8Array
-      const count = Math.min(partial.length - this.#partialBytes, bytes.length - at)
-      partial.set(bytes.subarray(at, at + count), this.#partialBytes)
-      this.#partialBytes += count
-      at += count
-      if (this.#partialBytes < partial.length) return -1
-      const length = FRAME_HEADER_BYTES + readUint32(partial, 0)
-      if (length > partial.length) {
-        this.#storePartial(partial)
-        continue
-      }
-      this.#partial = undefined
-      this.#deliver(partial, 0, length)
-      return at
-    }
-  }
-
-  #deliver(bytes: Uint8Array, at: number, end: number): void {
-    const header = this.#header
-    header.kind = bytes[at + 4] as number
-    header.tag = bytes[at + 5] as number
-    header.flags = bytes[at + 6] as number
-    header.id = readUint32(bytes, at + 8)
-    header.number = readUint32(bytes, at + 12)
-    this.#onFrame(header, bytes, at + FRAME_HEADER_BYTES, end)
-  }
 }
 
-/** Reads an unsigned 32-bit little-endian number. */
-function readUint32(bytes: Uint8Array, at: number): number {
-  return (
-    ((bytes[at] as number) |
-      ((bytes[at + 1] as number) << 8) |
-      ((bytes[at + 2] as number) << 16) |
-      ((bytes[at + 3] as number) << 24)) >>>
-    0
-  )
-}
-
-function writeUint32(bytes: Uint8Array, at: number, value: number): void {
-  bytes[at] = value
-  bytes[at + 1] = value >>> 8
-  bytes[at + 2] = value >>> 16
-  bytes[at + 3] = value >>> 24
+/** The number of bytes in all parts. */
+export function lengthOf(parts: readonly Part[]): number {
+  let length = 0
+  for (const part of parts) length += part.length
+  return length
 }

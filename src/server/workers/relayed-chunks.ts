@@ -1,12 +1,13 @@
+import { type Part, releaseParts } from '../../base/bytes/buffer-pool.js'
 import type { ChunkedResponse, RpcFailure } from '../../ports/rpc.js'
 
-type Next = (parts: readonly Uint8Array[] | RpcFailure) => void
+type Next = (parts: readonly Part[] | RpcFailure) => void
 
 /** A chunked response that a worker thread receives from the main thread. */
 export class RelayedChunks implements ChunkedResponse {
   readonly length: number
   readonly #onClose: () => void
-  #chunks: Uint8Array[] = []
+  #chunks: Part[] = []
   /** The result after the last chunk: no parts, or a failure. Undefined while more may follow. */
   #ending: readonly Uint8Array[] | RpcFailure | undefined
   #next: Next | undefined
@@ -18,8 +19,9 @@ export class RelayedChunks implements ChunkedResponse {
     this.#onClose = onClose
   }
 
-  add(chunk: Uint8Array): void {
-    this.#chunks.push(chunk)
+  /** Takes over the parts of a chunk. */
+  add(parts: readonly Part[]): void {
+    this.#chunks.push(...parts)
     this.#deliver()
   }
 
@@ -44,7 +46,7 @@ export class RelayedChunks implements ChunkedResponse {
   close(): void {
     if (this.#ending === undefined) this.#onClose()
     this.#ending ??= []
-    this.#chunks = []
+    releaseParts(this.#chunks.splice(0))
   }
 
   #deliver(): void {

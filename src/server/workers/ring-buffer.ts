@@ -69,27 +69,34 @@ export class RingWriter extends RingEnd {
 
 /** The consumer's end of a ring buffer. */
 export class RingReader extends RingEnd {
-  /** Reads a copy of at most `bytesMax` bytes; undefined if the ring is empty. */
-  read(bytesMax: number): Uint8Array | undefined {
-    const { control, bytes } = this
-    const count = Math.min(this.usedBytes, bytesMax)
-    if (count === 0) return undefined
-    const read = Atomics.load(control, READ)
-    const at = read & (bytes.length - 1)
-    const first = Math.min(count, bytes.length - at)
-    // Never return a view of shared memory: the writer overwrites it, and some Node.js APIs reject
-    // it.
-    const taken = Buffer.allocUnsafeSlow(count)
-    copy(bytes.subarray(at, at + first), taken, 0)
-    if (first < count) copy(bytes.subarray(0, count - first), taken, first)
-    Atomics.store(control, READ, read + count)
-    return taken
+  #readCount = 0
+
+  /** The unread byte at `offset`, which must be less than `usedBytes`. */
+  peek(offset: number): number {
+    return this.bytes[(this.#readCount + offset) & (this.bytes.length - 1)] as number
   }
 
-  /** Marks the reader as asleep. Returns false, and stays awake, if data has arrived meanwhile. */
-  sleep(): boolean {
+  /**
+   * Fills as much of `target` as possible, and returns the number of bytes. There is no view of the
+   * ring: the writer overwrites it, and some Node.js APIs reject shared memory.
+   */
+  read(target: Buffer): number {
+    const { control, bytes } = this
+    const count = Math.min(this.usedBytes, target.length)
+    if (count === 0) return 0
+    const at = this.#readCount & (bytes.length - 1)
+    const first = Math.min(count, bytes.length - at)
+    copy(bytes.subarray(at, at + first), target, 0)
+    if (first < count) copy(bytes.subarray(0, count - first), target, first)
+    this.#readCount = (this.#readCount + count) | 0
+    Atomics.store(control, READ, this.#readCount)
+    return count
+  }
+
+  /** Marks the reader as asleep. Returns false, and stays awake, if `neededBytes` have arrived. */
+  sleep(neededBytes: number): boolean {
     Atomics.store(this.control, IS_ASLEEP, 1)
-    if (this.usedBytes === 0) return true
+    if (this.usedBytes < neededBytes) return true
     Atomics.store(this.control, IS_ASLEEP, 0)
     return false
   }

@@ -1,10 +1,12 @@
-import { bytesOf, type Part, releaseParts } from '../../base/bytes/buffer-pool.js'
+import { bytesOf, type Part, POOLED_BYTES_MIN, releaseParts } from '../../base/bytes/buffer-pool.js'
 import { outOfMemory } from '../../net/grpc/call-failures.js'
 import type { CallHost } from '../../net/grpc/call-host.js'
 import { CONGESTED_REQUESTS_MAX, ServerCall } from '../../net/grpc/server-call.js'
 import type { ChunkedResponse, PeerCertificate, RpcFailure, RpcMethod } from '../../ports/rpc.js'
+import { BODY_MEMORY } from './frame-header.js'
 import { TO_WORKER } from './frame-kinds.js'
-import type { FrameLink } from './frame-link.js'
+import { type FrameLink, lengthOf } from './frame-link.js'
+import { sendResponse } from './stream-responses.js'
 import type { WorkerCaller } from './worker-caller.js'
 
 /** With more unacknowledged response bytes than this, a call sends `SYNC` to its worker. */
@@ -87,11 +89,10 @@ export class WorkerCall extends ServerCall {
   protected override writeReply(response: unknown): void {
     const parts = this.partsOf(response)
     const { link } = this.host
+    const isLarge = parts !== undefined && lengthOf(parts) >= POOLED_BYTES_MIN
+    if (isLarge) link.attach(parts, BODY_MEMORY.POOLED)
     const writer = link.begin(TO_WORKER.REPLY, 0, this.#slot)
-    if (parts !== undefined) {
-      for (const part of parts) writer.raw(bytesOf(part))
-      releaseParts(parts)
-    } else {
+    if (parts === undefined) {
       try {
         this.method.response.write(response, writer)
       } catch (error) {
@@ -99,27 +100,25 @@ export class WorkerCall extends ServerCall {
         this.failWithError(error)
         return
       }
+    } else if (!isLarge) {
+      for (const part of parts) writer.raw(bytesOf(part))
+      releaseParts(parts)
     }
     link.end()
     this.#hasReplied = true
   }
 
   protected writeEncoded(parts: readonly Part[]): void {
-    this.#unacknowledgedBytes += this.host.link.sendShared(TO_WORKER.SEND, this.#slot, parts)
-    releaseParts(parts)
-    this.#syncIfDue()
+    sendResponse(this.host.link, this.#slot, parts, this.#countSent(parts))
   }
 
   protected writeChunkedReply(chunks: ChunkedResponse): void {
     const { link } = this.host
     link.send(TO_WORKER.CHUNKED_REPLY, this.#slot, undefined, Math.min(chunks.length, LENGTH_MAX))
     this.streamChunks(chunks, (parts) => {
-      for (const part of parts) {
-        link.send(TO_WORKER.CHUNK, this.#slot, bytesOf(part))
-        this.#unacknowledgedBytes += part.length
-      }
-      releaseParts(parts)
-      this.#syncIfDue()
+      link.attach(parts, BODY_MEMORY.POOLED)
+      link.send(TO_WORKER.CHUNK, this.#slot)
+      if (this.#countSent(parts)) link.send(TO_WORKER.SYNC, this.#slot)
     })
   }
 
@@ -131,10 +130,11 @@ export class WorkerCall extends ServerCall {
     this.host.release(this.#slot)
   }
 
-  /** At most one `SYNC` is in flight. */
-  #syncIfDue(): void {
-    if (this.#unacknowledgedBytes <= SYNC_BYTES || this.#syncingBytes > 0) return
+  /** Returns whether a `SYNC` must follow these parts. At most one is in flight. */
+  #countSent(parts: readonly Part[]): boolean {
+    this.#unacknowledgedBytes += lengthOf(parts)
+    if (this.#unacknowledgedBytes <= SYNC_BYTES || this.#syncingBytes > 0) return false
     this.#syncingBytes = this.#unacknowledgedBytes
-    this.host.link.send(TO_WORKER.SYNC, this.#slot)
+    return true
   }
 }

@@ -3,6 +3,7 @@
 // smaller than the data.
 import { expect, test } from 'vitest'
 import { RingReader, RingWriter, ringMemory } from '../../../src/server/workers/ring-buffer.js'
+import { sendResponse } from '../../../src/server/workers/stream-responses.js'
 import { until } from '../../support/until.js'
 import { linkPair } from './link-pair.js'
 
@@ -11,18 +12,23 @@ const none = (): void => undefined
 test('a ring buffer wraps around, and supports partial reads and writes', () => {
   const memory = ringMemory(8)
   const [writer, reader] = [new RingWriter(memory), new RingReader(memory)]
-  expect(reader.read(100)).toBeUndefined()
+  const read = (bytesMax: number): number[] => {
+    const target = Buffer.alloc(bytesMax)
+    return [...target.subarray(0, reader.read(target))]
+  }
+  expect(read(100)).toEqual([])
   expect(writer.write(Uint8Array.of(1, 2, 3, 4, 5, 6), 0, 6)).toBe(6)
-  expect([...(reader.read(4) ?? [])]).toEqual([1, 2, 3, 4])
+  expect(read(4)).toEqual([1, 2, 3, 4])
   expect(writer.write(Uint8Array.of(7, 8, 9, 10, 11, 12, 13), 0, 7)).toBe(6)
-  expect([...(reader.read(100) ?? [])]).toEqual([5, 6, 7, 8, 9, 10, 11, 12])
-  expect([reader.sleep(), writer.shouldWakeReader(), writer.shouldWakeReader()]).toEqual([
+  expect(reader.peek(5)).toBe(10)
+  expect(read(100)).toEqual([5, 6, 7, 8, 9, 10, 11, 12])
+  expect([reader.sleep(1), writer.shouldWakeReader(), writer.shouldWakeReader()]).toEqual([
     true,
     true,
     false,
   ])
   writer.write(Uint8Array.of(1), 0, 1)
-  expect(reader.sleep()).toBe(false)
+  expect([reader.sleep(1), reader.sleep(2)]).toEqual([false, true])
 })
 
 test('frames of all sizes pass through a 64-byte ring buffer', async () => {
@@ -52,23 +58,22 @@ test('frames of all sizes pass through a 64-byte ring buffer', async () => {
   expect(thread.waitingBytes).toBe(0)
 })
 
-test('a payload shared by many calls is written once, followed by their ids', async () => {
+test('a response shared by many calls is written once, followed by their slots', async () => {
   const seen: unknown[] = []
   const { member, rings } = linkPair({
     member: none,
-    thread: ({ kind, number }, bytes, start, end) =>
-      seen.push([kind, number, [...bytes.subarray(start, end)]]),
+    thread: ({ number }, bytes, start, end) => seen.push([number, [...bytes.subarray(start, end)]]),
   })
   const shared = [Uint8Array.of(1), Uint8Array.of(2, 3)]
-  expect(member.sendShared(2, 7, shared)).toBe(3)
-  member.sendShared(2, 300, shared)
-  member.sendShared(2, 9, [Uint8Array.of(4)])
+  sendResponse(member, 7, shared, true)
+  sendResponse(member, 300, shared, false)
+  sendResponse(member, 9, [Uint8Array.of(4)], false)
   member.send(5, 1)
   await until(() => seen.length === 3)
   expect(seen).toEqual([
-    [2, 3, [1, 2, 3, 7, 0, 0, 0, 44, 1, 0, 0]],
-    [2, 1, [4, 9, 0, 0, 0]],
-    [5, 0, []],
+    [3, [1, 2, 3, 7, 0, 0, 128, 44, 1, 0, 0]],
+    [1, [4, 9, 0, 0, 0]],
+    [0, []],
   ])
   expect(rings.thread).toBe(1)
 })

@@ -1,10 +1,7 @@
 /** Both ends of a link in one thread. Wake-ups are delivered in a later event-loop iteration. */
 
-import {
-  FrameLink,
-  type FrameReceiver,
-  type Wakeup,
-} from '../../../src/server/workers/frame-link.js'
+import { FrameLink, type Wakeup } from '../../../src/server/workers/frame-link.js'
+import type { FrameReceiver } from '../../../src/server/workers/frame-reader.js'
 import { RingReader, RingWriter, ringMemory } from '../../../src/server/workers/ring-buffer.js'
 
 export interface LinkPair {

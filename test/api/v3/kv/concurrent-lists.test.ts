@@ -129,9 +129,13 @@ function relayed({ methods, onError }: ListedStore): readonly RpcMethod[] {
 }
 
 /** Clients that share one connection, which they sometimes reset. */
-async function grpcClient(listed: ListedStore, kind: 'TCP' | 'TLS' | 'thread'): Promise<Client> {
+async function grpcClient(
+  listed: ListedStore,
+  kind: 'TCP' | 'TLS',
+  hasThread = false,
+): Promise<Client> {
   const isTls = kind === 'TLS'
-  const methods = kind === 'thread' ? relayed(listed) : listed.methods
+  const methods = hasThread ? relayed(listed) : listed.methods
   const grpc = new GrpcServer({ methods, memory, onError: listed.onError })
   onTestFinished(() => grpc.close())
   const address = await listen(
@@ -241,7 +245,8 @@ test('concurrent lists have the right bytes amid cancellations and changes', asy
   for (let at = 0; at < KEYS; at++) put(at)
   const [plain, secure] = [await grpcClient(listed, 'TCP'), await grpcClient(listed, 'TLS')]
   const others = [
-    await grpcClient(listed, 'thread'),
+    await grpcClient(listed, 'TCP', true),
+    await grpcClient(listed, 'TLS', true),
     await jsonClient(listed),
     embeddedClient(listed),
   ]
