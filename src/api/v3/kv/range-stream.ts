@@ -14,9 +14,15 @@ import { observedCall } from '../observed-call.js'
 import { CHUNK_KVS_MAX, ChunkReader } from './chunk-reader.js'
 import { fieldPrefix, KEY_VALUES_FIELD, lengthOf } from './large-range.js'
 import { collectRange } from './range-collector.js'
+import { StreamLatency } from './stream-latency.js'
 import { ValueSlot } from './value-slot.js'
 
 type Call = StreamCall<Encodable<typeof rpc.RangeStreamResponse>>
+
+interface StreamedRange {
+  readonly request: rpc.RangeRequest
+  readonly latency: StreamLatency
+}
 
 /** Most key-values in the first message, as in etcd. */
 const FIRST_KVS = 10
@@ -45,11 +51,15 @@ export function rangeStreamMethod(context: ServiceContext): RpcMethod {
         return
       }
       const copy = { ...request, key: request.key.slice(), rangeEnd: request.rangeEnd.slice() }
-      if (request.serializable) streamInSlot(context, copy, call)
+      const range = { request: copy, latency: new StreamLatency(context.member) }
+      if (request.serializable) streamInSlot(context, range, call)
       else {
         const onLinearized = (failure: ErrorCode | undefined): void => {
-          if (failure === undefined) streamInSlot(context, copy, call)
-          else call.fail(failureOf(failure))
+          if (failure === undefined) streamInSlot(context, range, call)
+          else {
+            call.fail(failureOf(failure))
+            range.latency.failed()
+          }
         }
         linearizeRead(context, onLinearized, undefined, copy.key.length + copy.rangeEnd.length)
       }
@@ -68,19 +78,23 @@ function unsupportedPart(request: rpc.RangeRequest): string | undefined {
 }
 
 /** Starts the stream once it has a send slot, which it releases however the call ends. */
-function streamInSlot(context: ServiceContext, request: rpc.RangeRequest, call: Call): void {
+function streamInSlot(context: ServiceContext, range: StreamedRange, call: Call): void {
   if (call.isCancelled) return
   const { member, responseBudget } = context
   const release = responseBudget.sendSlots.acquire(clientOf(context, call), (failure) => {
     if (failure !== undefined) observed.fail(failure)
     else if (!member.isServing) observed.fail(failureOf('STOPPED'))
     else if (!responseBudget.admitOutput()) observed.fail(outOfMemory('output'))
-    else stream(context, request, observed)
+    else stream(context, range, observed)
   })
-  const observed = observedCall(call, release)
+  const observed = observedCall(call, (failure) => {
+    release()
+    if (failure !== undefined && !call.isCancelled) range.latency.failed()
+  })
 }
 
-function stream(context: ServiceContext, request: rpc.RangeRequest, call: Call): void {
+function stream(context: ServiceContext, range: StreamedRange, call: Call): void {
+  const { request } = range
   const refusal = checkPermission(context, call, { operation: 'range', request })
   if (refusal !== undefined) {
     call.fail(failureOf(refusal))
@@ -93,8 +107,8 @@ function stream(context: ServiceContext, request: rpc.RangeRequest, call: Call):
   const query = queryOf(request)
   const cursor = store.openRange(isSorted ? query : { ...query, limit: request.limit })
   if ('kind' in cursor) call.fail(failureOf(cursor.code))
-  else if (isSorted) sendSorted(context, request, call, cursor)
-  else sendInKeyOrder(context, request, call, cursor)
+  else if (isSorted) sendSorted(context, range, call, cursor)
+  else sendInKeyOrder(context, range, call, cursor)
 }
 
 /** Sends a RangeResponse that is encoded in parts. Returns false for backpressure. */
@@ -115,7 +129,7 @@ function sendLast(
 /** Reads the whole range first, as Range does. */
 function sendSorted(
   context: ServiceContext,
-  request: rpc.RangeRequest,
+  { request, latency }: StreamedRange,
   call: Call,
   cursor: RangeCursor,
 ): void {
@@ -125,7 +139,7 @@ function sendSorted(
       call.fail(result)
       return
     }
-    const { source, more, count } = result
+    const { source, more, count, returned } = result
     let leftBytes = source.length
     const onKeyValues = (kvs: readonly Part[] | RpcFailure): void => {
       if ('status' in kvs || call.isCancelled || permissions.haveChanged()) {
@@ -139,10 +153,18 @@ function sendSorted(
         const header = context.member.header(revision(cursor.revision))
         sendLast(call, kvs, { header, more, count })
         call.end()
+        const bytes = source.length
+        latency.served(request, { revision: cursor.revision, count, more, returned, bytes })
       } else if (sendMessage(call, kvs)) next()
-      else call.onDrain(next)
+      else {
+        latency.pause()
+        call.onDrain(next)
+      }
     }
-    const next = (): void => source.next(onKeyValues)
+    const next = (): void => {
+      latency.resume()
+      source.next(onKeyValues)
+    }
     call.onCancel(() => source.close())
     next()
   })
@@ -150,7 +172,7 @@ function sendSorted(
 
 function sendInKeyOrder(
   context: ServiceContext,
-  request: rpc.RangeRequest,
+  { request, latency }: StreamedRange,
   call: Call,
   cursor: RangeCursor,
 ): void {
@@ -164,12 +186,14 @@ function sendInKeyOrder(
     slot.release()
   }
   let returned = 0
+  let bytes = 0
   /** Key-values that may be the last ones, and then belong in the last message. */
   let unsent: readonly Part[] = []
   let isReading = false
   const next = (): void => {
     if (isReading) return
     isReading = true
+    latency.resume()
     const kvsMax = returned === 0 ? threshold('range/first-kvs', FIRST_KVS) : CHUNK_KVS_MAX
     slot.acquire(client, () => reader.nextFields({ field: KEY_VALUES_FIELD, kvsMax }, onChunk))
   }
@@ -183,6 +207,7 @@ function sendInKeyOrder(
     }
     responseBudget.onProgress()
     returned += chunk.returned
+    bytes += lengthOf(chunk.parts)
     const messages = [unsent, chunk.parts].filter((kvs) => lengthOf(kvs) > 0)
     unsent = chunk.isFull ? [] : (messages.pop() ?? [])
     let canSendMore = true
@@ -193,6 +218,7 @@ function sendInKeyOrder(
     else if (canSendMore) next()
     else {
       slot.maybeKeep(call)
+      latency.pause()
       call.onDrain(next)
     }
   }
@@ -206,6 +232,7 @@ function sendInKeyOrder(
       call.end()
     }
     const canSendMore = sendLast(call, unsent, { header, more, count })
+    latency.served(request, { revision: cursor.revision, count, more, returned, bytes })
     if (!canSendMore && slot.maybeKeep(call)) call.onDrain(finish)
     else finish()
   }

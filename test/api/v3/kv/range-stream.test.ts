@@ -80,11 +80,12 @@ function open(
   { store }: { store: MvccStore },
   more: Parameters<typeof RangeRequest.create>[0] = {},
   responseBudget = new ResponseMemoryBudget(1e7),
+  recorder: object = { nowMs: () => 0, rangeServed: () => undefined, readEnded: () => undefined },
 ): SlowCall {
   const auth = { isEnabled: false, revision: 1 }
   const member = { store, auth, isServing: true, leaderId: 1n, isLearner: false, header: headerAt }
   const context = {
-    member,
+    member: Object.assign(member, recorder),
     access: OPEN_ACCESS,
     clientRequests: new ClientVersionCounts(),
     responseBudget,
@@ -117,6 +118,36 @@ test('a range arrives in chunks, and the last one has the header and the count',
   const headers = call.parts.map(({ rangeResponse }) => rangeResponse?.header?.revision)
   expect(headers).toEqual([undefined, KEYS + 1])
   expect(call.parts.at(-1)?.rangeResponse?.count).toBe(KEYS)
+})
+
+test.each([
+  ['in key order', {}],
+  ['that is sorted', { sortTarget: 'MOD' }],
+] as const)('a stream %s reports its latency, without the pauses of its client', async (_, more) => {
+  const fixture = await filled(() => 'v'.repeat(50_000))
+  let nowMs = 0
+  const reports: unknown[] = []
+  const recorder: Pick<ServiceContext['member'], 'nowMs' | 'rangeServed' | 'readEnded'> = {
+    nowMs: () => nowMs,
+    rangeServed: (_request, { key }, startedMs, { sent }) =>
+      reports.push({ key, tookMs: nowMs - startedMs, count: sent?.count }),
+    readEnded: (read, isSuccess) => reports.push({ read, isSuccess }),
+  }
+  const call = open(fixture, more, undefined, recorder)
+  // The first read takes this long: the stream has not sent anything yet.
+  expect(call.parts).toEqual([])
+  nowMs += 7
+  await call.read()
+  expect(call.ending).toBe('')
+  while (call.ending === '') {
+    nowMs += 1000
+    await call.read()
+  }
+  await begin(fixture, { ...more, revision: 1000 }, undefined, recorder)
+  expect(reports).toEqual([
+    { key: 'key', tookMs: 7, count: KEYS },
+    { read: 'range', isSuccess: false },
+  ])
 })
 
 test('large values after small ones do not make a large message', async () => {
