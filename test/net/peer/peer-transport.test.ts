@@ -499,12 +499,13 @@ describe('probes', () => {
     await until(() => isMeasured() && seconds.some((s) => s > 0))
   })
 
-  test('report a slow first response only until the next one', async () => {
+  test('report the lower of the last two round-trip times', async () => {
     const pauseMs = 3_600_000
     const seconds: number[] = []
     let probes = 0
     const one = await startMember(1, {
-      clock: { ...clock, monotonicMs: () => performance.now() + (probes > 0 ? pauseMs : 0) },
+      // Every other response is slow, starting with the first.
+      clock: { ...clock, monotonicMs: () => performance.now() + Math.ceil(probes / 2) * pauseMs },
       observer: { ...SILENT, roundTrip: (_, s) => probes > 2 && seconds.push(s) },
     })
     const two = await startMember(2)
@@ -513,8 +514,8 @@ describe('probes', () => {
       if (url === '/raft/probing') probes++
     })
     one.transport.addPeer(two.id, [two.url])
-    await until(() => seconds.length > 0)
-    expect(seconds[0]).toBeLessThan(pauseMs / 1000 / 8)
+    await until(() => seconds.length >= 6)
+    expect(Math.max(...seconds)).toBeLessThan(pauseMs / 1000 / 8)
   })
 
   test('of a healthy peer are sent only shortly before each report', async () => {
