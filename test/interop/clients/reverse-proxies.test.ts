@@ -1,12 +1,13 @@
 // Goal: nginx with the manual's configurations does not change what clients can do. Method: one member behind nginx, with
 // each configuration as the manual prints it. `delivery/` checks the events that client libraries get through nginx.
+// The last tests put nginx before the peer ports of a cluster.
 import { once } from 'node:events'
 import { existsSync, mkdtempSync } from 'node:fs'
 import { type IncomingMessage, request } from 'node:http'
 import { join } from 'node:path'
 import { createInterface } from 'node:readline'
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest'
-import { Cluster } from '../support/cluster.js'
+import { type Adapt, Cluster } from '../support/cluster.js'
 import { mustEtcdctl } from '../support/etcdctl.js'
 import { logsOnFailure } from '../support/logs-on-failure.js'
 import { endingOf } from '../support/member-process.js'
@@ -87,5 +88,47 @@ describeWith(['daemon', 'etcdctl', 'nginx'], "nginx with the manual's configurat
     const putCount = 5
     for (let at = 0; at < putCount; at++) await mustEtcdctl({ endpoints, args: ['put', 'k', 'v'] })
     expect(relay.count).toBeLessThan(putCount)
+  })
+})
+
+describeWith(['daemon', 'etcdctl', 'nginx'], 'peer ports behind nginx', () => {
+  let cluster: Cluster
+  logsOnFailure(() => cluster)
+  /** Larger than nginx's default limit for a request body. */
+  const value = btoa('x'.repeat(1_200_000))
+
+  async function start(size: number, locationOf: (url: string) => string): Promise<void> {
+    const adapt: Adapt = async (planned) => {
+      const nginx = await startNginx(planned.directory, locationOf(planned.peerUrl))
+      onTestFinished(async () => {
+        if (nginx.process.kill()) await endingOf(nginx.process)
+      })
+      return { ...planned, peerUrl: nginx.url, listenPeerUrl: planned.peerUrl }
+    }
+    const flags = ['--snapshot-count=5', '--snapshot-catchup-entries=2']
+    const kinds = Array<'ours'>(size).fill('ours')
+    cluster = await Cluster.start({ name: 'proxied-peers', kinds, flags, adapt })
+    onTestFinished(() => cluster.destroy())
+  }
+
+  test("pass large writes and a snapshot with the manual's configuration", async () => {
+    await start(3, (url) => reverseProxyLocation('proxy_pass', url, 2380))
+    const put = (url: string | undefined, body: object): Promise<void> =>
+      expect.poll(() => statusOf(`${url}/v3/kv/put`, body), { timeout: 30_000 }).toBe(200)
+    for (const url of cluster.endpoints) await put(url, { key, value })
+    const [writer, lagging] = cluster.members
+    await lagging?.stop()
+    for (let count = 0; count < 20; count++) await put(writer?.clientUrl, { key })
+    lagging?.start()
+    await cluster.healthy()
+    expect(lagging?.log()).toContain('"applied snapshot"')
+  })
+
+  test("log a hint if nginx's default body size limit rejects a message", async () => {
+    await start(2, (url) => `location / { proxy_pass ${url}; }`)
+    const put = statusOf(`${cluster.endpoints[0]}/v3/kv/put`, { key, value })
+    put.catch(() => undefined)
+    const logs = (): string => cluster.members.map((member) => member.log()).join()
+    await expect.poll(logs, { timeout: 30_000 }).toContain('client_max_body_size 0')
   })
 })

@@ -14,11 +14,17 @@ export function docsLocation(url: string): string {
   return location.replace('http://127.0.0.1:2379', url)
 }
 
-/** The configuration with this directive from "Reverse proxies" in the manual, for the member at `url`. */
-export function reverseProxyLocation(directive: 'proxy_pass' | 'grpc_pass', url: string): string {
+/** The configuration with this directive and port from "Reverse proxies" in the manual, for the member at `url`. */
+export function reverseProxyLocation(
+  directive: 'proxy_pass' | 'grpc_pass',
+  url: string,
+  port: 2379 | 2380 = 2379,
+): string {
+  const address = `127.0.0.1:${port}`
   const blocks = [...readFileSync(COMPATIBILITY, 'utf8').matchAll(/```nginx\n(.*?)```/gs)]
-  const [, location = ''] = blocks.find(([block]) => block.includes(directive)) ?? []
-  return location.replace('127.0.0.1:2379', new URL(url).host)
+  const [, location = ''] =
+    blocks.find(([block]) => block.includes(directive) && block.includes(address)) ?? []
+  return location.replace(address, new URL(url).host)
 }
 
 /** nginx on a free port, with nothing outside of `directory`. `directives` are those of its server, and its `upstream`. */

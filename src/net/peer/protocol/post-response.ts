@@ -3,6 +3,10 @@ import { idToHex, type MemberId } from '../../../base/ids.js'
 import type { PeerContext } from '../context/peer-context.js'
 import { CLUSTER_ID_MISMATCH, INCOMPATIBLE_VERSION } from './compatibility.js'
 
+/** Only a proxy responds with status 413. */
+const BODY_LIMIT_HINT =
+  '; remove the body size limit of the proxy for this peer URL (nginx: client_max_body_size 0)'
+
 interface PostResponse {
   /** The original sender of the posted message: Raft also forwards messages of other members. */
   readonly sender: MemberId
@@ -31,7 +35,8 @@ export function postFailure(
       break
     default: {
       const text = STATUS_CODES[response.status] ?? ''
-      return `unexpected http status ${text} while posting to "${response.address}"`
+      const hint = response.status === 413 ? BODY_LIMIT_HINT : ''
+      return `unexpected http status ${text} while posting to "${response.address}"${hint}`
     }
   }
   const body = response.body.replace(/\n$/, '')
