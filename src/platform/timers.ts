@@ -63,13 +63,17 @@ export function sleep(delayMs: number, signal?: AbortSignal): Promise<void> {
   })
 }
 
-/** Polls `isBusy`, and resolves once it is false, or after `limitMs`. */
+/** Polls `isBusy`. Resolves with true once it is false, or with false after `limitMs`. */
 export async function waitWhile(
   isBusy: () => boolean | Promise<boolean>,
   limitMs: number,
-): Promise<void> {
+): Promise<boolean> {
   const untilMs = monotonicMs() + limitMs
-  while ((await isBusy()) && monotonicMs() < untilMs) await sleep(POLL_MS)
+  while (await isBusy()) {
+    if (monotonicMs() >= untilMs) return false
+    await sleep(POLL_MS)
+  }
+  return true
 }
 
 /**

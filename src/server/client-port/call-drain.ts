@@ -1,8 +1,10 @@
 /** The client port's part of a graceful shutdown, before and after the member stops. */
+import { goDuration } from '../../base/format/go-duration.js'
 import type { MemoryChannel } from '../../net/grpc/memory-channel.js'
 import type { GrpcServer } from '../../net/grpc/server.js'
 import type { OpenResponses } from '../../net/http1/response/open-responses.js'
 import { monotonicMs, waitWhile } from '../../platform/timers.js'
+import type { Log } from '../../ports/log.js'
 import type { UrlListeners } from '../listeners/url-listeners.js'
 import type { ClientThreads } from '../workers/client-threads.js'
 import { SHUTDOWN_STEP } from '../workers/thread-messages.js'
@@ -28,14 +30,18 @@ export interface Transports {
  * Sends clients elsewhere, and waits for every call that ends by itself, unless `isFutile`. Calls
  * on open connections are still served, but each connection gets GOAWAY or `Connection: close`.
  */
-export async function drainCalls(transports: Transports, isFutile: () => boolean): Promise<void> {
+export async function drainCalls(
+  transports: Transports,
+  log: Log,
+  isFutile: () => boolean,
+): Promise<void> {
   const { listeners, http, grpc, channel, threads } = transports
   for (const listener of listeners) void listener.stopAccepting()
   http.beginDraining()
   grpc?.stopAccepting()
   // An embedding program cannot be sent elsewhere, so its later calls might never end.
   const embedded = channel?.openCalls ?? []
-  await waitWhile(async () => {
+  const isDrained = await waitWhile(async () => {
     const hasBoundedCalls =
       (await threads?.runShutdownStep(SHUTDOWN_STEP.DRAIN_CALLS)) === true ||
       grpc?.hasBoundedCalls === true ||
@@ -43,6 +49,10 @@ export async function drainCalls(transports: Transports, isFutile: () => boolean
       embedded.some((call) => !call.isFinished && !call.isUnbounded)
     return hasBoundedCalls && !isFutile()
   }, CALLS_GRACE_MS)
+  if (isDrained) return
+  log.warn('calls are still in flight after the grace period; shutting down', {
+    'grace-period': goDuration(CALLS_GRACE_MS),
+  })
 }
 
 /**

@@ -418,7 +418,11 @@ export class ClientPort {
 
   /** Call this before the member stops. A member that has failed can complete no call. */
   drainCalls(): Promise<void> {
-    return drainCalls(this.#transports, () => this.#member?.life.isStopped === true)
+    return drainCalls(
+      this.#transports,
+      this.#options.log,
+      () => this.#member?.life.isStopped === true,
+    )
   }
 
   /** Ends the calls that remain once the member has stopped. Resolves when their output is sent. */

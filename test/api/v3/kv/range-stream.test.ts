@@ -143,7 +143,7 @@ test.each([
     nowMs += 1000
     await call.read()
   }
-  await begin(fixture, { ...more, revision: 1000 }, undefined, recorder)
+  await begin(fixture, { ...more, revision: revision(1000) }, undefined, recorder)
   expect(reports).toEqual([
     { key: 'key', tookMs: 7, count: KEYS },
     { read: 'range', isSuccess: false },
