@@ -469,6 +469,22 @@ describe('slow readers', () => {
     client.close()
   })
 
+  test('a ping is read between the writes of a backlog that is over the limit', async () => {
+    await start({ queuedBytesMax: 1_000_000 })
+    const client = RawClient.open(server.port, [4, 0x7fff_ffff])
+    client.send(frame(FRAME.WINDOW_UPDATE, 0, 0, uint32(0x7000_0000)))
+    await client.sync()
+    client.socket.pause()
+    client.send(headers(1, END, request('/size/32000000')))
+    const socket = [...server.connections][0]?.socket
+    await expect.poll(() => socket?.writableNeedDrain && socket.isPaused()).toBe(true)
+    client.socket.resume()
+    await client.sync()
+    const framesBefore = client.frames.findLastIndex(({ type }) => type === FRAME.PING)
+    expect(framesBefore * 16_384).toBeLessThan(24_000_000)
+    client.close()
+  })
+
   test('a client that resumes reading gets all responses', async () => {
     await start({ outputBacklogBytesMax: 50_000 })
     const client = RawClient.open(server.port, [4, 0x7fff_ffff])

@@ -13,6 +13,7 @@ export class ReadQuantum {
   /** The quantum is used up, and the next one is scheduled. */
   #isExhausted = false
   #isHeld = false
+  #isPauseScheduled = false
 
   constructor(socket: Pick<Duplex, 'pause' | 'resume'>) {
     this.#socket = socket
@@ -27,11 +28,23 @@ export class ReadQuantum {
     setImmediate(this.#next)
   }
 
-  /** Pauses reading until it is called with false. */
+  /**
+   * Pauses reading until it is called with false. The pause begins after the event loop has polled
+   * the socket: large responses refill a drained socket at once, so an immediate pause would leave
+   * no time to read requests.
+   */
   hold(isHeld: boolean): void {
     this.#isHeld = isHeld
-    if (isHeld) this.#socket.pause()
-    else if (!this.#isExhausted) this.#socket.resume()
+    if (!isHeld && !this.#isExhausted) this.#socket.resume()
+    if (!isHeld || this.#isPauseScheduled) return
+    this.#isPauseScheduled = true
+    // A single immediate may run before the next poll phase.
+    setImmediate(() => setImmediate(this.#pauseIfHeld))
+  }
+
+  readonly #pauseIfHeld = (): void => {
+    this.#isPauseScheduled = false
+    if (this.#isHeld) this.#socket.pause()
   }
 
   readonly #next = (): void => {

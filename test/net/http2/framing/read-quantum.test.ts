@@ -23,6 +23,18 @@ test('a connection that exceeds its read quantum is paused until the next event-
   expect(isPaused()).toBe(false)
 })
 
+test('a connection that is held again at once is polled before it pauses', async () => {
+  const { turns, isPaused } = client()
+  for (let round = 0; round < 2; round++) {
+    turns.hold(false)
+    turns.hold(true)
+    await nextTurn()
+    expect(isPaused()).toBe(false)
+    await nextTurn()
+    expect(isPaused()).toBe(true)
+  }
+})
+
 test('reading resumes only when the connection is neither held nor over its quantum', async () => {
   const { turns, isPaused } = client()
   turns.onRead(MUCH)
