@@ -1,5 +1,6 @@
 import { isBytes } from '../../base/any-realm.js'
 import type { Part } from '../../base/bytes/buffer-pool.js'
+import { isGoClient } from '../../base/net/go-client.js'
 import type { ChunkedResponse, PeerCertificate, RpcFailure, RpcMethod } from '../../ports/rpc.js'
 import { ERROR, FRAME_BYTES_MAX } from '../http2/protocol.js'
 import type { Http2Stream, StreamConsumer } from '../http2/stream.js'
@@ -38,6 +39,8 @@ import { UPLOAD_BYTES_MIN } from './upload-window.js'
 const EXHAUSTED_REPLY_BYTES_MAX = 64 * 1024
 const BACKLOGGED_REPLY_BYTES_MAX = 512
 
+const RANGE_PATH = '/etcdserverpb.KV/Range'
+
 /** A call on an HTTP/2 stream: message framing, compression, size limits, headers and trailers. */
 export class Http2Call extends ServerCall implements StreamConsumer {
   readonly connection: CallConnection
@@ -46,6 +49,8 @@ export class Http2Call extends ServerCall implements StreamConsumer {
 
   readonly #stream: Http2Stream
   #hasSentHeaders = false
+  /** Whether the first bytes of a chunked response have been queued. */
+  #hasBegunChunks = false
   /** Requests received since the send queue was last empty, while the call was congested. */
   #congestedRequests = 0
   /** A request message that has not arrived completely. */
@@ -124,6 +129,11 @@ export class Http2Call extends ServerCall implements StreamConsumer {
     super.onWritable()
   }
 
+  /** A queued pooled buffer is a whole chunk, and keeps all its memory until its last byte. */
+  protected override get isCongested(): boolean {
+    return super.isCongested || (this.#stream.isBulk && this.queuedBytes > 0 && !this.isFinished)
+  }
+
   protected override writeReply(response: unknown): void {
     const parts = this.partsOf(response)
     if (parts === undefined) this.writeMessage(response)
@@ -171,13 +181,14 @@ export class Http2Call extends ServerCall implements StreamConsumer {
       return
     }
     this.#sendHeaders()
-    beginMessage(this.#stream, length)
-    this.streamChunks(
-      chunks,
+    const write = (parts: readonly Part[]): void => {
+      // Until the message begins, every client can receive the status of a failure.
+      if (!this.#hasBegunChunks) beginMessage(this.#stream, length)
+      this.#hasBegunChunks = true
       // A chunked response has one of few send slots, and queues one chunk at a time.
-      (parts) => this.#stream.sendParts(parts, true),
-      () => this.host.observer?.sent(this.method, length),
-    )
+      this.#stream.sendParts(parts, true)
+    }
+    this.streamChunks(chunks, write, () => this.host.observer?.sent(this.method, length))
   }
 
   protected writeStatus(failure: RpcFailure | undefined): void {
@@ -188,6 +199,10 @@ export class Http2Call extends ServerCall implements StreamConsumer {
     if (stream.isLocalClosed) return
     if (failure === undefined) {
       stream.sendTrailers(this.#hasSentHeaders ? OK_TRAILERS : OK_TRAILERS_ONLY)
+    } else if (this.#hasBegunChunks && this.method.path === RANGE_PATH && isGoClient(this)) {
+      // grpc-go replaces a status inside a message with INTERNAL, which is not retried. This code
+      // means that the request had no effect, so it must never end a method that can write.
+      stream.reset(ERROR.REFUSED_STREAM)
     } else {
       const trailers = this.#hasSentHeaders ? failureTrailers : failureTrailersOnly
       stream.sendTrailers(trailers(failure, stream.headerListBytesMax))
