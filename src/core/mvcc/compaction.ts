@@ -57,6 +57,11 @@ export class Compaction {
   #work: Work | undefined
   /** The newest revision that is waiting to be compacted; 0 = none. */
   #nextMain = 0
+  /**
+   * The revision that waits for readers; 0 = none. It runs before a newer one, whose readers would
+   * otherwise get only the rest of its waiting time.
+   */
+  #blockedMain = 0
   onHistoryFreed: HistoryListener | undefined
 
   constructor(state: StoreState, options: CompactionOptions) {
@@ -124,7 +129,7 @@ export class Compaction {
 
   /** See `MvccStore.revokeHolds`. */
   revokeHolds(which: 'idle' | 'all'): number {
-    return this.#state.revokePins(this.#nextMain, which)
+    return this.#state.revokePins(this.#blockedMain || this.#nextMain, which)
   }
 
   /**
@@ -134,9 +139,11 @@ export class Compaction {
   runBatch(rowsMax: number): 'more' | 'done' | 'waiting' {
     if (this.#work === undefined) {
       if (this.#nextMain === 0) return this.#hashing.length > 0 ? 'waiting' : 'done'
-      if (this.#state.isPinnedBelow(this.#nextMain)) return 'waiting'
-      this.#work = { main: this.#nextMain, slot: 0 }
-      this.#nextMain = 0
+      this.#blockedMain ||= this.#nextMain
+      if (this.#state.isPinnedBelow(this.#blockedMain)) return 'waiting'
+      this.#work = { main: this.#blockedMain, slot: 0 }
+      if (this.#nextMain === this.#blockedMain) this.#nextMain = 0
+      this.#blockedMain = 0
     }
     failpoint('compactAfterAcquiredBatchTxLock')
     const work = this.#work

@@ -15,9 +15,9 @@ export interface Pin {
   readonly keepsEvents: boolean
   /**
    * Undefined while the member sets the pace of the read. Otherwise, whether the client has read
-   * since the last `revokePins`, or is waiting for the member.
+   * since the last `revokePins`, is waiting for the member, or has no observable progress.
    */
-  client: 'active' | 'idle' | 'waiting' | undefined
+  client: 'active' | 'idle' | 'waiting' | 'unobserved' | undefined
   /** Called while a compaction waits. True if the reader no longer waits for its client. */
   tryFinish?: () => boolean
 }

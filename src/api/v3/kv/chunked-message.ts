@@ -1,5 +1,6 @@
 import { isBytes } from '../../../base/any-realm.js'
 import type { Part } from '../../../base/bytes/buffer-pool.js'
+import { invariant } from '../../../base/invariant.js'
 import type { ChunkedResponse, RpcFailure } from '../../../ports/rpc.js'
 import type { Encodable } from '../../../wire/codec.js'
 import { RangeResponse, type ResponseHeader } from '../../../wire/rpc.js'
@@ -16,8 +17,6 @@ interface ChunkedMessageOptions {
   /** The fields that the audit log and captures read. */
   readonly header: ResponseHeader | undefined
   readonly succeeded?: boolean | undefined
-  /** Called before each chunk is produced. */
-  readonly onProgress?: () => void
   readonly onClosed?: () => void
   /** For a write: turns the cause of a failure into an error that the client does not retry. */
   readonly explain?: ((cause: RpcFailure) => RpcFailure) | undefined
@@ -36,6 +35,8 @@ export class ChunkedMessage implements ChunkedResponse {
   readonly #segments: Segment[]
   /** Set once the first chunk has been requested. */
   #releaseSlot: (() => void) | undefined
+  #sentBytes = 0
+  #isClosed = false
 
   constructor(segments: readonly Segment[], options: ChunkedMessageOptions) {
     this.header = options.header
@@ -49,17 +50,17 @@ export class ChunkedMessage implements ChunkedResponse {
   }
 
   next(done: (parts: readonly Part[] | RpcFailure) => void): void {
-    const { slots, client, explain, onProgress } = this.#options
+    const { slots, client, explain } = this.#options
     if (this.#releaseSlot === undefined) {
       this.#releaseSlot = slots.acquire(client, (failure) =>
         failure === undefined ? this.next(done) : done(explain?.(NO_SLOT) ?? failure),
       )
       return
     }
-    onProgress?.()
     const endChunk = slots.beginChunk()
     const deliver: typeof done = (parts) => {
       endChunk()
+      if (!('status' in parts) && !this.#isClosed) this.#count(lengthOf(parts))
       done(parts)
     }
     if (this.#hasKeyValues) this.#read([], deliver)
@@ -70,9 +71,19 @@ export class ChunkedMessage implements ChunkedResponse {
   }
 
   close(): void {
+    this.#isClosed = true
     for (const segment of this.#segments.splice(0)) if (!isBytes(segment)) segment.close()
     this.#releaseSlot?.()
     this.#options.onClosed?.()
+  }
+
+  /** The length precedes the message, so a client would misread any other number of bytes. */
+  #count(chunkBytes: number): void {
+    this.#sentBytes += chunkBytes
+    invariant(
+      chunkBytes === 0 ? this.#sentBytes === this.length : this.#sentBytes <= this.length,
+      'a chunked message sends exactly its announced length',
+    )
   }
 
   get #hasKeyValues(): boolean {

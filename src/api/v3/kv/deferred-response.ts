@@ -67,13 +67,12 @@ export function completeResponse(
     const isBuffered = [...results.values()].every(({ buffered }) => buffered !== undefined)
     if (isBuffered) hold.release()
     const segments = responseSegments(response, header, results)
-    hold.onClientProgress()
+    hold.onResponseBegun()
     const message = new ChunkedMessage(segments, {
       slots: context.responseBudget.sendSlots,
       client: clientOf(context, call),
       header,
       succeeded: 'succeeded' in response ? response.succeeded : undefined,
-      onProgress: () => hold.onClientProgress(),
       onClosed: () => hold.release(),
       explain,
     })

@@ -67,7 +67,6 @@ export function storedKeyValues(
       reader.defer(() => done([]))
       return
     }
-    cursor.hold.onClientProgress()
     reader.nextFields({ field, returnedMax: left }, (chunk) => {
       if ('status' in chunk) {
         close()

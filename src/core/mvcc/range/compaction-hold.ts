@@ -29,6 +29,14 @@ export class CompactionHold {
     if (this.#pin !== undefined) this.#pin.client = client
   }
 
+  /**
+   * Like `onClientProgress`, for a response whose client never counts as idle. Socket buffers and
+   * flow-control windows hide the progress of a slow client for many seconds.
+   */
+  onResponseBegun(): void {
+    if (this.#pin !== undefined) this.#pin.client = 'unobserved'
+  }
+
   /** Calls `tryFinish` while a compaction waits. The hold is not revoked if it returns true. */
   onBlocking(tryFinish: () => boolean): void {
     if (this.#pin !== undefined) this.#pin.tryFinish = tryFinish

@@ -207,14 +207,17 @@ test.each([
     rpc.TxnRequest.encode({ success: [putOp('a'), rangeOp()] }),
     STATUS.INTERNAL,
   ],
-])('a compaction aborts the stalled response of a %s', async (_, path, request, status) => {
+])('a compaction waits 30 s for a %s that shows no progress', async (_, path, request, status) => {
   const { member, advance } = gateway.local
   const chunks = await openChunks(path, request)
+  const checks = vi.spyOn(member.store, 'revokeHolds')
   await compactAll()
-  await worksUntil('the compaction', () => {
-    advance(100)
-    return !member.store.isCompacting
-  })
+  for (let seconds = 0; seconds < 30; seconds++) {
+    await worksUntil('the next check', () => checks.mock.calls.length > seconds)
+    expect(member.store.openReadCount).toBe(1)
+    advance(1000)
+  }
+  await worksUntil('the compaction', () => !member.store.isCompacting)
   expect(await readAll(chunks)).toEqual({ status, message: expect.stringContaining('compacted') })
 })
 

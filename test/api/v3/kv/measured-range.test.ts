@@ -85,6 +85,18 @@ test.each([
   expect([listed.budget.isIdle, store.openReadCount, listed.failures]).toEqual([true, 0, []])
 })
 
+test('a paused list that does not fit alongside another one reads ahead when that has ended', async () => {
+  const listed = await filled()
+  const { store } = listed.opened
+  const [first, second] = [await pausedList(listed), await pausedList(listed)]
+  listed.put(0, 10)
+  store.compact(store.currentRevision)
+  expect([store.revokeHolds('idle'), store.revokeHolds('idle')]).toEqual([0, 0])
+  expect(await first.rest()).toBe('intact')
+  await rewriteAndCompact(listed)
+  expect(await second.rest()).toBe('intact')
+})
+
 test('a paused list outlasts a compaction although a later response has taken the budget', async () => {
   const listed = await filled()
   const list = await pausedList(listed)

@@ -57,6 +57,20 @@ test('only holds whose client sets the pace are revoked, and idle ones first', a
   expect([internal.isReadable, recent.isReadable]).toEqual([true, true])
 })
 
+test('a hold that blocks only a newer compaction is not revoked for the older one', async () => {
+  const store = await filled()
+  const [older, newer] = [store.hold(2), store.hold(3)]
+  for (const hold of [older, newer]) hold.onResponseBegun()
+  store.compact(3)
+  expect(store.compactSome(10)).toBe('waiting')
+  store.compact(4)
+  expect([store.revokeHolds('all'), older.isReadable, newer.isReadable]).toEqual([1, false, true])
+  expect([store.compactSome(10), store.finishedCompactRevision]).toEqual(['more', 3])
+  expect([store.compactSome(10), store.revokeHolds('all')]).toEqual(['waiting', 1])
+  await compacted(store)
+  expect(store.finishedCompactRevision).toBe(4)
+})
+
 test('a cursor whose hold was revoked fails with COMPACTED', async () => {
   const store = await filled()
   const cursor = store.openRange({ key: 'k', end: '', revision: 2 })
