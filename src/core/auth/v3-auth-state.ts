@@ -106,16 +106,24 @@ export class V3AuthState implements AuthView {
     this.#rows = rows
     this.#revision = readRevision(stored.auth)
     this.#latest.revision = this.#revision
-    for (const row of stored.authUsers) this.#cacheUser(readUser(row), this.#revision)
-    for (const row of stored.authRoles) {
-      const role = readRole(row)
-      this.#roles.set(nameOf(role), new StoredRole(role))
-    }
+    for (const row of stored.authUsers) this.restoreUser(row)
+    for (const row of stored.authRoles) this.restoreRole(row)
     this.#isEnabled = readEnabled(stored.auth)
     // Like etcd, start at 1 and store it: etcd members read the revision from a snapshot.
     if (this.#revision === 0) this.#bumpRevision()
     // Revision 0 in a request means that the caller is unauthenticated.
     invariant(this.#revision > 0, 'an auth revision is above 0', () => String(this.#revision))
+  }
+
+  /** Adds a row of bucket `authUsers`, before the first change. Throws if the row is corrupt. */
+  restoreUser(row: AuthRow): void {
+    this.#cacheUser(readUser(row), this.#revision)
+  }
+
+  /** Adds a row of bucket `authRoles`, before the first change. Throws if the row is corrupt. */
+  restoreRole(row: AuthRow): void {
+    const role = readRole(row)
+    this.#roles.set(nameOf(role), new StoredRole(role))
   }
 
   get isEnabled(): boolean {

@@ -73,6 +73,7 @@ export class Lessor {
   #leaseOfKey = new Map<string, Lease>()
   readonly #deadlines: LeaseDeadlines
   #isPrimary = false
+  #isDiscarded = false
   #grantedCount = 0
   #revokedCount = 0
   #renewedCount = 0
@@ -294,18 +295,23 @@ export class Lessor {
     return this.#deadlines.dueCheckpoints(nowMs, max)
   }
 
-  /**
-   * Replaces all leases with those of bucket `lease`, and demotes the lessor. The MVCC store
-   * reattaches the keys.
-   */
-  restore(rows: Iterable<StoredLease>): void {
+  /** Whether `discard` was called. The lessor then cannot tell which leases and keys exist. */
+  get isDiscarded(): boolean {
+    return this.#isDiscarded
+  }
+
+  /** Releases the memory of a lessor that is being replaced, and demotes the lessor. */
+  discard(): void {
     this.demote()
     this.#leases.clear()
     this.#leaseOfKey.clear()
-    for (const row of rows) {
-      const ttl = Math.max(row.TTL, this.#minimumTtl)
-      this.#leases.set(row.ID, new Lease(row.ID, ttl, row.RemainingTTL))
-    }
+    this.#isDiscarded = true
+  }
+
+  /** Adds a lease of bucket `lease`, before any promotion. The MVCC store attaches its keys. */
+  restore(row: StoredLease): void {
+    const ttl = Math.max(row.TTL, this.#minimumTtl)
+    this.#leases.set(row.ID, new Lease(row.ID, ttl, row.RemainingTTL))
   }
 
   /** The lease's value in bucket `lease`; undefined if there is no such lease. */

@@ -1,4 +1,4 @@
-import { type LeaseId, NO_LEASE, type Revision, revision } from '../../base/ids.js'
+import { NO_LEASE, type Revision, revision } from '../../base/ids.js'
 import { invariant } from '../../base/invariant.js'
 import type { Compare, TxnRequest } from '../../wire/rpc.js'
 import { Compaction, compactionMeta, type HistoryListener } from './compaction.js'
@@ -6,6 +6,7 @@ import { type EventsOutcome, type EventsWanted, readEvents } from './events-sinc
 import { hasLiveKey, type KeyValueHash } from './hash-kv.js'
 import { InflightHashes } from './inflight-hashes.js'
 import type { HistorySizes } from './key-index/history-sizes.js'
+import { KeyIndex } from './key-index/key-index.js'
 import type { HashSeed } from './key-index/slot-table.js'
 import type { LeaseAttachments } from './lease-attachments.js'
 import { LiveBytes } from './live-bytes.js'
@@ -78,8 +79,8 @@ export class MvccStore implements RestoreTarget {
   /** Orders the keys of a lease for `WriteTransaction.deleteLeased`. */
   readonly leasedKeys: LeasedKeys
   #transaction: WriteTransaction | undefined
-  /** Leases of live keys, while rows are being restored. */
-  readonly #restoredLeases = new Map<string, LeaseId>()
+  /** The live keys whose lease does not exist, while rows are being restored. */
+  readonly #keysOfLostLeases = new Set<string>()
 
   constructor(options: MvccStoreOptions) {
     this.#state = new StoreState(options)
@@ -141,7 +142,10 @@ export class MvccStore implements RestoreTarget {
     return this.#state.index.revisionCount
   }
 
-  /** Restores one row of bucket `key`. Rows arrive in revision order, before `finishRestore`. */
+  /**
+   * Restores one row of bucket `key`, and attaches its key to its lease, which must exist by now.
+   * Rows arrive in revision order, before `finishRestore`.
+   */
   restoreRow({ main, sub, isTombstone, value }: Row, bytes: number): void {
     const state = this.#state
     invariant(main >= state.currentRevision || main <= 1, 'rows are restored in revision order')
@@ -150,14 +154,17 @@ export class MvccStore implements RestoreTarget {
     // A row without content only raises the revision (etcdutl snapshot restore --bump-revision).
     const version = isTombstone ? 0 : Math.max(1, stored)
     state.index.restore(key, { main, sub, createRevision, version, bytes })
-    if (lease !== NO_LEASE && !isTombstone) this.#restoredLeases.set(key, lease)
-    else if (this.#restoredLeases.size > 0) this.#restoredLeases.delete(key)
+    const wanted = isTombstone ? NO_LEASE : lease
+    if (wanted !== NO_LEASE) state.attachments.attach(wanted, key)
+    const attached = state.attachments.leaseOf(key)
+    if (attached !== wanted && attached !== NO_LEASE) state.attachments.detach([key])
+    if (attached !== wanted && wanted !== NO_LEASE) this.#keysOfLostLeases.add(key)
+    else if (this.#keysOfLostLeases.size > 0) this.#keysOfLostLeases.delete(key)
   }
 
   /**
-   * Completes the restore: reads the compaction progress, attaches keys to their leases (which must
-   * exist by now), and resumes an interrupted compaction. A finished compaction is repeated if rows
-   * that it removed are present again, for whatever reason.
+   * Completes the restore: reads the compaction progress, and resumes an interrupted compaction. A
+   * finished compaction is repeated if rows that it removed are present again, for whatever reason.
    */
   finishRestore(): void {
     const state = this.#state
@@ -170,16 +177,19 @@ export class MvccStore implements RestoreTarget {
     }
     const pending = scheduled === undefined ? NEVER_COMPACTED : readMain(scheduled)
     state.currentRevision = Math.max(state.currentRevision, state.compactedRevision, pending)
-    for (const [key, lease] of this.#restoredLeases) {
-      state.attachments.attach(lease, key)
-      state.hasLostLeases ||= state.attachments.leaseOf(key) !== lease
-    }
-    this.#restoredLeases.clear()
+    state.hasLostLeases = this.#keysOfLostLeases.size > 0
+    this.#keysOfLostLeases.clear()
     const { firstRewriteMain } = state.index
     const hasCompactedRows = firstRewriteMain !== 0 && firstRewriteMain <= state.compactedRevision
     if (pending <= state.compactedRevision && !hasCompactedRows) return
     state.compactedRevision = Math.max(pending, state.compactedRevision)
     this.#compaction.schedule(state.compactedRevision, undefined)
+  }
+
+  /** Releases the memory of a closed store that is being replaced. It then counts no keys. */
+  discardIndex(): void {
+    invariant(this.isClosed, 'only a closed store discards its index')
+    this.#state.index = new KeyIndex()
   }
 
   /** Reads a range synchronously. For more than a few thousand keys use `openRange`. */

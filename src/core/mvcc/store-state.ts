@@ -24,7 +24,8 @@ export interface Pin {
 
 /** State shared by the parts of the MVCC store. Internal to src/core/mvcc. */
 export class StoreState {
-  readonly index: KeyIndex
+  /** Replaced only by `MvccStore.discardIndex`. */
+  index: KeyIndex
   readonly rows: RowStore
   readonly attachments: LeaseAttachments
   readonly counts = new StoreCounts()

@@ -34,7 +34,7 @@ import type { EngineEntry, KeyValueEngine } from '../../ports/key-value-engine.j
 import type { SpaceGate } from '../../ports/space-gate.js'
 import { Backend } from '../../store/backend/backend.js'
 import { promised, promisedVoid } from '../../store/backend/promised.js'
-import { readStored } from '../../store/backend/unreadable-store.js'
+import { readStored, UnreadableStore } from '../../store/backend/unreadable-store.js'
 import { fitsQuota } from '../admission/quota.js'
 import type { ReplicatedState } from '../replicated-state.js'
 import type { CompositionSettings } from './member-composition.js'
@@ -67,11 +67,33 @@ export interface RestoreOptions {
 
 const readBucket = (
   backend: Backend,
-  bucket: 'lease' | 'alarm' | MembershipBucket | AuthBucket,
+  bucket: 'alarm' | 'auth' | MembershipBucket,
 ): Promise<readonly EngineEntry[]> =>
   new Promise((resolve, reject) => {
     backend.readBucket(bucket, resolve, reject)
   })
+
+/**
+ * Restores the entries of a bucket one by one. A list of all entries would take more memory than
+ * the restored state, which may have filled the member. `what` names an entry in an error message.
+ */
+async function restoreBucket(
+  backend: Backend,
+  bucket: 'lease' | AuthBucket,
+  what: string,
+  restore: (entry: EngineEntry) => void,
+): Promise<void> {
+  let unreadable: UnreadableStore | undefined
+  const visit = (entry: EngineEntry): void => {
+    try {
+      restore(entry)
+    } catch (error) {
+      unreadable ??= new UnreadableStore(what, error)
+    }
+  }
+  await promisedVoid((done) => backend.scanBucket(bucket, visit, done))
+  if (unreadable !== undefined) throw unreadable
+}
 
 /** Adapts the backend to the membership code, which uses strings as keys. */
 function membershipRowsOf(backend: Backend): MembershipRows {
@@ -101,12 +123,12 @@ async function restoredAuth(backend: Backend): Promise<V3AuthState> {
     putAuth: (bucket, key, value) => backend.put(bucket, key, value),
     deleteAuth: (bucket, key) => backend.delete(bucket, key),
   }
-  const stored = {
-    auth: await readBucket(backend, 'auth'),
-    authUsers: await readBucket(backend, 'authUsers'),
-    authRoles: await readBucket(backend, 'authRoles'),
-  }
-  return readStored('a user or role', () => new V3AuthState(rows, stored))
+  const stored = { auth: await readBucket(backend, 'auth'), authUsers: [], authRoles: [] }
+  const what = 'a user or role'
+  const auth = readStored(what, () => new V3AuthState(rows, stored))
+  await restoreBucket(backend, 'authUsers', what, (row) => auth.restoreUser(row))
+  await restoreBucket(backend, 'authRoles', what, (row) => auth.restoreRole(row))
+  return auth
 }
 
 /**
@@ -197,8 +219,9 @@ export async function restoreState(
     minimumTtl: minimumLeaseTtl(settings.electionTimeoutMs),
     checkpoints: settings.leaseCheckpoints,
   })
-  const leases = await readBucket(backend, 'lease')
-  readStored('a lease', () => lessor.restore(leases.map(({ value }) => parseLeaseRow(value))))
+  await restoreBucket(backend, 'lease', 'a lease', ({ value }) =>
+    lessor.restore(parseLeaseRow(value)),
+  )
   const { hashSeed } = options
   const store = new MvccStore({ rows: backend.rows, attachments: lessor, hashSeed })
   await promisedVoid((done) => backend.restoreRows(store, done))

@@ -3,6 +3,7 @@ import { failpointText, passFailpoint } from '../../base/fault-injection/failpoi
 import type { LogIndex, Term } from '../../base/ids.js'
 import { invariant } from '../../base/invariant.js'
 import { runSteps, type Steps } from '../../base/scheduling/steps.js'
+import { compareBytes } from '../../core/mvcc/compare-bytes.js'
 import type { RestoreTarget } from '../../core/mvcc/rows.js'
 import type { Completion, EngineEntry, KeyValueEngine } from '../../ports/key-value-engine.js'
 import type { SpaceGate } from '../../ports/space-gate.js'
@@ -165,23 +166,35 @@ export class Backend {
   }
 
   /**
-   * Reads a whole small bucket as of now, in key order, including the write buffer. Keys are
-   * returned without the bucket prefix. Used at startup: a bucket counts toward the size
-   * once it has been read. A read error fails the backend, and `onFailure` is called instead of
-   * `done`.
+   * Passes each entry of a small bucket as of now, including the write buffer, to `visit`, in no
+   * particular order. Keys have no bucket prefix. Used at startup: a bucket counts toward the size
+   * once it has been scanned. A read error fails the backend, and is passed to `done`.
+   */
+  scanBucket(bucket: Bucket, visit: (entry: EngineEntry) => void, done: Completion): void {
+    this.#small.scan(bucket, visit, (failure) => {
+      if (failure !== undefined) this.#writer.fail(failure)
+      done(failure)
+    })
+  }
+
+  /**
+   * Like `scanBucket`, but collects the entries in key order. After a read error, `onFailure` is
+   * called instead of `done`.
    */
   readBucket(
     bucket: Bucket,
     done: (entries: readonly EngineEntry[]) => void,
     onFailure?: (failure: Error) => void,
   ): void {
-    this.#small.readAll(bucket, (failure, entries) => {
-      if (failure === undefined) done(entries)
-      else {
-        this.#writer.fail(failure)
-        onFailure?.(failure)
-      }
-    })
+    const entries: EngineEntry[] = []
+    this.scanBucket(
+      bucket,
+      (entry) => entries.push(entry),
+      (failure) => {
+        if (failure === undefined) done(entries.sort((a, b) => compareBytes(a.key, b.key)))
+        else onFailure?.(failure)
+      },
+    )
   }
 
   /**

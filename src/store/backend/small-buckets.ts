@@ -86,43 +86,47 @@ export class SmallBuckets {
   }
 
   /**
-   * Reads a whole bucket as of now, in key order. Keys are returned without the bucket prefix. From
-   * its first read on, a bucket counts in `bytes`. Startup reads all of them.
+   * Passes the entries of a bucket as of now to `visit`, in no particular order, and holds only a
+   * chunk of them at a time. Keys have no bucket prefix. From its first scan on, a bucket counts in
+   * `bytes`. Startup scans all of them.
    */
-  readAll(
+  scan(
     bucket: Bucket,
-    done: (failure: Error | undefined, entries: readonly EngineEntry[]) => void,
+    visit: (entry: EngineEntry) => void,
+    done: (failure: Error | undefined) => void,
   ): void {
     invariant(bucket !== 'key', 'bucket key is read through cursors')
-    const found: Changes = new Map()
     const first = String.fromCharCode(bucketByte(bucket))
-    const changes = [...this.#inFlight, ...this.#changes]
-      .filter(([name]) => name.startsWith(first))
-      .map(([name, value]) => [name, value && encodedNow(value)] as const)
+    const changes: Changes = new Map(
+      [...this.#inFlight, ...this.#changes]
+        .filter(([name]) => name.startsWith(first))
+        .map(([name, value]) => [name, value && encodedNow(value)]),
+    )
     const grownBefore = this.#unmeasured.get(bucket) ?? 0
     const iterator = this.#engine.iterator(bucketRange(bucket))
+    let bytes = 0
+    const pass = (full: Uint8Array, value: Uint8Array): void => {
+      const key = full.subarray(1)
+      bytes += entryBytes(key, value)
+      visit({ key, value })
+    }
     const finish = (): void => {
       iterator.close()
-      for (const [name, value] of changes) found.set(name, value)
-      const entries: EngineEntry[] = []
-      for (const name of [...found.keys()].sort()) {
-        const value = found.get(name)
-        if (value !== undefined) entries.push({ key: bytesFromLatin1(name.slice(1)), value })
-      }
+      for (const [name, value] of changes)
+        if (value !== undefined) pass(bytesFromLatin1(name), value)
       const grown = this.#unmeasured.get(bucket)
       if (grown !== undefined) {
         this.#unmeasured.delete(bucket)
-        const bytes = entries.reduce((sum, { key, value }) => sum + entryBytes(key, value), 0)
         this.bytes += bytes + grown - grownBefore
       }
-      done(undefined, entries)
+      done(undefined)
     }
     const onEntries = (failure: Error | undefined, entries: readonly EngineEntry[]): void => {
       if (failure !== undefined) {
-        done(failure, [])
+        done(failure)
         return
       }
-      for (const { key, value } of entries) found.set(latin1FromBytes(key), value)
+      for (const { key, value } of entries) if (!changes.has(latin1FromBytes(key))) pass(key, value)
       if (entries.length === 0) finish()
       else iterator.next(ENTRIES_PER_READ, onEntries)
     }

@@ -11,6 +11,7 @@ import {
   type GuardedState,
 } from '../../../src/core/auth/authorize.js'
 import { V3AuthState } from '../../../src/core/auth/v3-auth-state.js'
+import { Lessor } from '../../../src/core/lease/lessor.js'
 import { type Operation, openOperation, type V3Request } from '../../../src/wire/raft-envelope.js'
 import * as rpc from '../../../src/wire/rpc.js'
 
@@ -136,6 +137,16 @@ test('a query requires read permission for its whole range', () => {
   expect(told({ operation: 'query', key: 'a', end: 'c' })).toBe(
     'ok PERMISSION_DENIED PERMISSION_DENIED USER_EMPTY',
   )
+})
+
+test('a discarded lessor does not make a lease look as if it had no keys', () => {
+  const lessor = new Lessor({ minimumTtl: 1 })
+  lessor.grant(LEASE, 60, 0)
+  lessor.attach(LEASE, 'b')
+  state = { auth: state.auth, lessor }
+  lessor.discard()
+  const renewal = told({ operation: 'leaseKeepAlive', request: { ID: LEASE } })
+  expect([renewal, lessor.attachedKeyCount]).toEqual(['ok STOPPED STOPPED USER_EMPTY', 0])
 })
 
 test('revoking a lease requires write permission for its keys, also in a Raft entry', () => {

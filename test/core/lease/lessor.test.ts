@@ -316,14 +316,9 @@ describe('rows', () => {
   })
 
   test('restore the leases without their keys', () => {
-    const lessor = primary()
-    lessor.grant(id(1), 60, 0)
-    lessor.attach(id(1), 'a')
-    lessor.restore([
-      { ID: id(3), TTL: 1, RemainingTTL: 0 },
-      { ID: id(2), TTL: 100, RemainingTTL: 40 },
-    ])
-    expect([lessor.has(id(1)), lessor.leaseOf('a'), lessor.isPrimary]).toEqual([false, 0n, false])
+    const lessor = new Lessor({ minimumTtl: 2 })
+    lessor.restore({ ID: id(3), TTL: 1, RemainingTTL: 0 })
+    lessor.restore({ ID: id(2), TTL: 100, RemainingTTL: 40 })
     lessor.attach(id(2), 'b')
     expect(lessor.keysOf(id(2))).toEqual(['b'])
     expect([lessor.ttlOf(id(3)), lessor.ttlOf(id(4))]).toEqual([2, undefined])
