@@ -401,9 +401,8 @@ export class SimulatedNode implements Host {
     if (pressureCompaction === undefined) return
     const { retentionMs, revisionsMax } = pressureCompaction
     const memory = new SimulatedMemoryUsage(member, revisionsMax)
-    const { scheduler } = this.#processParts()
     const log = this.#log()
-    const compactor = new PressureCompactor({ member, retentionMs, memory, scheduler, log })
+    const compactor = new PressureCompactor({ member, retentionMs, memory, log })
     this.pressure = { compactor, memory }
     this.#every(PRESSURE_CHECK_MS, () => compactor.check())
   }

@@ -85,7 +85,6 @@ export type ThresholdName =
   | 'admission/apply-lag-entries'
   | 'admission/batch-quanta'
   | 'admission/loaded-rounds'
-  | 'history/scanned-rows'
   | 'lease/step-keys'
   | 'member/answered-read-rounds'
   | 'member/forwarded-bytes'

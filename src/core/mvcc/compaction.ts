@@ -170,7 +170,7 @@ export class Compaction {
       index.compactSlot(work.slot, options, (link) => {
         rowCount++
         const valueBytes = chains.rowBytes(link)
-        index.history.onFreed(valueBytes)
+        index.history.onFreed(chains.isTombstone(link), valueBytes)
         rows.deleteRow(chains.main(link), chains.sub(link), chains.isTombstone(link), valueBytes)
         if (!chains.isTombstone(link)) this.onHistoryFreed?.(key, valueBytes)
       })

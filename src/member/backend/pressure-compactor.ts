@@ -2,30 +2,37 @@ import { errors } from '../../base/errors.js'
 import { mark } from '../../base/fault-injection/buggify.js'
 import { goDuration } from '../../base/format/go-duration.js'
 import { NO_MEMBER, revision } from '../../base/ids.js'
+import type { HistorySize } from '../../core/mvcc/key-index/history-sizes.js'
 import type { MvccStore } from '../../core/mvcc/mvcc-store.js'
-import type { Scheduler } from '../../ports/clock.js'
 import type { Log } from '../../ports/log.js'
 import { CompactionRequest } from '../../wire/rpc.js'
+import { backendBytesOf } from '../admission/quota.js'
 import type { Member } from '../member.js'
-import { historyRowCount, measureHistoryRow } from './history-size.js'
 import { MemoryDemand, type MemoryUsage } from './memory-demand.js'
 import { RevisionAges } from './revision-ages.js'
 
 /** Interval at which `PressureCompactor.check` is called, ms. */
 export const PRESSURE_CHECK_MS = 100
-/** History is compacted above this fraction of the quota, where NOSPACE can also be disarmed. */
+/**
+ * History is compacted while the backend exceeds this fraction of the quota. Below the same
+ * fraction, `--auto-disarm-nospace` disarms the alarm.
+ */
 const QUOTA_START_SHARE = 0.75
-/** One compaction aims at this fraction of the history. */
+/** One compaction aims to free this fraction of the history. */
 const STEP_SHARE = 1 / 4
-/** A compaction must free this fraction of the quota or of the process, or it is not worth it. */
+/** A compaction is proposed only if it frees this fraction of the quota or of the process size. */
 const FREED_SHARE_MIN = 0.02
-/** History below this fraction of the quota or of the process is not what fills it. */
+/**
+ * While the history takes less than this fraction of the quota or of the process size, live data is
+ * reported as the obstacle.
+ */
 const FILLING_SHARE_MIN = 0.1
-/** The history is measured again once the backend has changed by this fraction of the quota. */
-const REMEASURED_SHARE = 0.01
 /** The memory of a history row: its link in the key index, and its entry in a segment's table. */
 const ROW_MEMORY_BYTES = 48
-/** With its share of a deleted key, a row takes up to this multiple of that. */
+/**
+ * A compaction can free up to this multiple of `memoryBytesOf`, because a deleted key also has a
+ * slot in the key index, and entries in its hash table and its tree.
+ */
 const DELETED_KEY_FACTOR = 4
 /** Delay after a proposal that has failed, ms. */
 const RETRY_MS = 1000
@@ -33,8 +40,15 @@ const RETRY_MS = 1000
 /** What a member is running out of. */
 export type PressureCause = 'quota' | 'memory'
 
-/** Why it does not compact: there is too little history, or the history must still be retained. */
-export type PressureObstacle = 'live_data' | 'retention'
+/**
+ * Why a member does not compact: there is too little history, the history must still be retained,
+ * or the tombstones of the newest revision must wait for another write.
+ */
+export type PressureObstacle = 'live_data' | 'retention' | 'tombstones'
+
+/** The memory that these rows take at least. Values are on disk, but deleted keys are in memory. */
+const memoryBytesOf = ({ rowCount, tombstoneBytes }: HistorySize): number =>
+  rowCount * ROW_MEMORY_BYTES + tombstoneBytes
 
 export interface PressureCompactorOptions {
   readonly member: Pick<
@@ -45,7 +59,6 @@ export interface PressureCompactorOptions {
   readonly retentionMs: number
   /** Undefined if the memory use is unknown. */
   readonly memory: MemoryUsage | undefined
-  readonly scheduler: Pick<Scheduler, 'soon'>
   readonly log: Log
 }
 
@@ -54,10 +67,6 @@ interface Tracked {
   readonly store: MvccStore
   readonly ages: RevisionAges
   readonly demand: MemoryDemand
-  /** The average backend size of a history row, and the state in which it was measured. */
-  measured?: { readonly rowBytes: number; readonly inUseBytes: number; readonly atMs: number }
-  /** The last step's fraction of the revisions, and the `freedRowCount` that it had to reach. */
-  lastStep?: { readonly share: number; readonly freedRowCountMin: number }
 }
 
 /**
@@ -69,19 +78,18 @@ interface Tracked {
 export class PressureCompactor {
   /** The compactions that this member has proposed with success. */
   readonly counts: Record<PressureCause, number> = { quota: 0, memory: 0 }
-  /** For each cause, why the last check could not compact although it had to. */
+  /** For each cause that called for a compaction at the last check, why none was proposed. */
   readonly obstacles = new Map<PressureCause, PressureObstacle>()
   readonly #options: PressureCompactorOptions
   #tracked: Tracked | undefined
-  /** Whether a measurement or a proposal is in flight. */
-  #isBusy = false
+  #isProposing = false
   #retryMs = Number.NEGATIVE_INFINITY
 
   constructor(options: PressureCompactorOptions) {
     this.#options = options
   }
 
-  /** Takes constant time, unless the backend is near its quota. */
+  /** Takes constant time, unless the member is near its quota or its memory limit. */
   check(): void {
     const { member, memory } = this.#options
     if (!member.isServing) return
@@ -90,12 +98,12 @@ export class PressureCompactor {
     const { store, demand } = tracked
     const needsMemory = memory !== undefined && demand.check(memory, store.revisionCount, nowMs)
     // The effect of any compaction, including a client's, is known only once it has finished.
-    if (this.#isBusy || store.isCompacting || nowMs < this.#retryMs) return
+    if (this.#isProposing || store.isCompacting || nowMs < this.#retryMs) return
     if (member.leaderId === NO_MEMBER || member.alarms.isActive('CORRUPT')) return
     this.obstacles.clear()
     if (needsMemory && this.#stepForMemory(tracked, memory))
       demand.onCompaction(memory, store.revisionCount, nowMs)
-    else this.#checkQuota(tracked, nowMs)
+    else this.#stepForQuota(tracked)
   }
 
   #track(nowMs: number): Tracked {
@@ -105,78 +113,54 @@ export class PressureCompactor {
       const demand = new MemoryDemand(store.revisionCount)
       this.#tracked = { store, demand, ages: new RevisionAges(retentionMs) }
     }
-    const obsoleteRowCount = historyRowCount(store) + store.freedRowCount
-    this.#tracked.ages.record(nowMs, { revision: store.currentRevision, obsoleteRowCount })
+    this.#tracked.ages.record(nowMs, store.currentRevision)
     return this.#tracked
   }
 
   #stepForMemory(tracked: Tracked, memory: MemoryUsage): boolean {
-    // Far above the limit, the loss of a little history would end no rejection.
+    // If the memory use is far above the limit, the member would still reject writes after a small
+    // compaction. The compaction must therefore be large enough to remove the excess.
     const excessShare = 1 - 1 / memory.usedShare
     const freedShareMin = Math.max(FREED_SHARE_MIN, excessShare / DELETED_KEY_FACTOR)
-    return this.#step(tracked, 'memory', memory.usedBytes() / ROW_MEMORY_BYTES, freedShareMin)
+    return this.#step(tracked, 'memory', memory.usedBytes(), freedShareMin)
   }
 
-  #checkQuota(tracked: Tracked, nowMs: number): void {
-    const { member, retentionMs, scheduler } = this.#options
-    const { inUseBytes } = member.backend
-    const { quotaBytes } = member.settings
-    if (inUseBytes <= quotaBytes * QUOTA_START_SHARE) return
-    const { measured, store } = tracked
-    // Deletions make history without changing the size. They are measured before they expire.
-    const isCurrent =
-      measured !== undefined &&
-      nowMs - measured.atMs < retentionMs &&
-      Math.abs(inUseBytes - measured.inUseBytes) < quotaBytes * REMEASURED_SHARE
-    if (isCurrent) {
-      this.#step(tracked, 'quota', quotaBytes / measured.rowBytes, FREED_SHARE_MIN)
-      return
-    }
-    this.#isBusy = true
-    measureHistoryRow(store, scheduler, (rowBytes) => {
-      this.#isBusy = false
-      tracked.measured = { rowBytes, inUseBytes: member.backend.inUseBytes, atMs: member.nowMs() }
-      this.check()
-    })
+  #stepForQuota(tracked: Tracked): void {
+    const { backend, settings } = this.#options.member
+    if (backend.inUseBytes > settings.quotaBytes * QUOTA_START_SHARE)
+      this.#step(tracked, 'quota', settings.quotaBytes, FREED_SHARE_MIN)
   }
 
   /**
-   * Proposes one compaction, unless it would free less than `freedShareMin` of `capacityRows`: the
-   * size of the quota or of the process, in history rows.
+   * Proposes one compaction, unless it would free less than `freedShareMin` of `capacityBytes`,
+   * which is the quota or the process size. Returns whether a compaction was proposed.
    */
   #step(
-    tracked: Tracked,
+    { ages, store }: Tracked,
     cause: PressureCause,
-    capacityRows: number,
+    capacityBytes: number,
     freedShareMin: number,
   ): boolean {
-    const { ages, lastStep, store } = tracked
-    const { expired } = ages
-    const from = Math.max(0, store.compactedRevision)
-    const historyRows = historyRowCount(store)
-    const rowsMin = capacityRows * freedShareMin
-    const expiredRows = (expired?.obsoleteRowCount ?? 0) - store.freedRowCount
-    if (expired === undefined || expired.revision <= from || expiredRows < rowsMin) {
-      const isFilling = historyRows >= Math.max(rowsMin, capacityRows * FILLING_SHARE_MIN)
-      this.obstacles.set(cause, isFilling ? 'retention' : 'live_data')
+    const { compactedRevision, currentRevision, history } = store
+    const bytesOf = cause === 'quota' ? backendBytesOf : memoryBytesOf
+    const freedBytesMin = capacityBytes * freedShareMin
+    const tombstoneBytes = bytesOf(history.newestTombstones)
+    const historyBytes = bytesOf(history.freeableAt(currentRevision)) + tombstoneBytes
+    const expiredBytes =
+      ages.expired > compactedRevision ? bytesOf(history.freeableAt(ages.expired)) : 0
+    if (expiredBytes < freedBytesMin) {
+      const fillingBytes = Math.max(freedBytesMin, capacityBytes * FILLING_SHARE_MIN)
+      if (tombstoneBytes >= freedBytesMin) this.obstacles.set(cause, 'tombstones')
+      else this.obstacles.set(cause, historyBytes < fillingBytes ? 'live_data' : 'retention')
       return false
     }
-    const wantedRows = Math.min(expiredRows, Math.max(rowsMin, historyRows * STEP_SHARE))
-    // Revisions that only created keys free nothing. Doubling gets past them in a few steps.
-    const hasMissed = lastStep !== undefined && store.freedRowCount < lastStep.freedRowCountMin
-    const share = Math.min(
-      1,
-      Math.max(wantedRows / expiredRows, hasMissed ? 2 * lastStep.share : 0),
-    )
-    const step = { share, freedRowCountMin: store.freedRowCount + wantedRows / 2 }
-    this.#propose(cause, from + Math.ceil((expired.revision - from) * share), () => {
-      tracked.lastStep = step
-    })
+    const wantedBytes = Math.max(freedBytesMin, historyBytes * STEP_SHARE)
+    const wanted = history.firstRevision((freeable) => bytesOf(freeable) >= wantedBytes)
+    this.#propose(cause, Math.min(ages.expired, Math.max(wanted, compactedRevision + 1)))
     return true
   }
 
-  /** Calls `onCompacted` once the revision is compacted, whether by this proposal or another. */
-  #propose(cause: PressureCause, at: number, onCompacted: () => void): void {
+  #propose(cause: PressureCause, at: number): void {
     const { log, member, retentionMs } = this.#options
     const fields = {
       cause,
@@ -184,20 +168,18 @@ export class PressureCompactor {
       'current-revision': member.store.currentRevision,
       retention: goDuration(retentionMs),
     }
-    this.#isBusy = true
+    this.#isProposing = true
     // Entries that compact need no user, here or in etcd.
     member.propose(
       'compaction',
       CompactionRequest.encode({ revision: revision(at) }),
       (outcome) => {
-        this.#isBusy = false
+        this.#isProposing = false
         if (outcome.kind === 'applied') {
           mark('member/pressure-compaction')
           this.counts[cause]++
           log.info('compacted the oldest history to keep accepting writes', fields)
-          onCompacted()
-        } else if (outcome.code === 'COMPACTED') onCompacted()
-        else if (outcome.code !== 'STOPPED') {
+        } else if (outcome.code !== 'COMPACTED' && outcome.code !== 'STOPPED') {
           this.#retryMs = member.nowMs() + RETRY_MS
           const error = errors[outcome.code].message
           log.warn('failed to compact the oldest history; retrying', { ...fields, error })

@@ -69,7 +69,6 @@ function compactUnderPressure(server: ServerParts, member: Member): void {
       },
       usedBytes: anonymousBytes,
     },
-    scheduler: timers,
     log,
   })
   exportPressureCompactions(metrics, compactor, config.pressureCompactionRetentionMs)

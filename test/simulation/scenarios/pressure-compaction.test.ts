@@ -162,19 +162,46 @@ describe('the quota', () => {
     expect([...run.parts.compactor.obstacles]).toEqual([['quota', 'live_data']])
   })
 
-  test('updates continue when live keys take 85% of the quota', async () => {
+  test.each([
+    [85, 5 * PAUSE_US],
+    [95, 20 * PAUSE_US],
+  ])('updates continue when live keys take %d percent of the quota', async (percent, pauseUs) => {
     const run = await Run.start('quota')
-    await run.put(170, { key: newKey })
-    expect(await run.put(100, { pauseUs: 5 * PAUSE_US })).toBe(100)
+    await run.put(2 * percent, { key: newKey })
+    expect(await run.put(60, { pauseUs })).toBe(60)
   })
 
-  test('a few steps get past revisions that only created keys', async () => {
+  test('one step gets past revisions that only created keys', async () => {
     const run = await Run.start('quota')
     await run.put(1000, { key: newKey, bytes: 1, pauseUs: 1000 })
     await run.put(14, { bytes: 8000, pauseUs: SECOND_US })
     await run.wait(SECOND_US)
     expect(run.usedShare).toBeLessThan(0.75)
-    expect(run.parts.compactor.counts.quota).toBeLessThanOrEqual(3)
+    expect(run.parts.compactor.counts.quota).toBe(1)
+  })
+
+  test('many small new rows do not hide a few large old rows', async () => {
+    const run = await Run.start('quota')
+    await run.put(7, { bytes: 20_000 })
+    await run.wait(RETENTION_US + SECOND_US)
+    expect(await run.put(800, { key: () => 'small', bytes: 60, pauseUs: 2000 })).toBe(800)
+    expect(run.usedShare).toBeLessThan(0.8)
+  })
+
+  test('the obstacle follows a deletion of all keys, until the backend is empty', async () => {
+    const run = await Run.start('quota')
+    const obstacle = () => run.parts.compactor.obstacles.get('quota')
+    await run.put(180, { key: (at) => newKey(at).padEnd(VALUE_BYTES), bytes: 1, pauseUs: 1000 })
+    await run.wait(2 * RETENTION_US)
+    expect(obstacle()).toBe('live_data')
+    const all = { key: bytesFromLatin1('a'), rangeEnd: bytesFromLatin1('z') }
+    await run.propose('deleteRange', rpc.DeleteRangeRequest.encode(all))
+    await run.wait(2 * RETENTION_US)
+    expect([obstacle(), run.historyCount]).toEqual(['tombstones', 180])
+    await run.put(1, { pauseUs: SECOND_US })
+    expect(obstacle()).toBe('retention')
+    await run.wait(RETENTION_US)
+    expect([obstacle(), run.historyCount]).toEqual([undefined, 0])
   })
 
   test('the retention wins over the quota, and the alarm does not stop a compaction', async () => {
@@ -336,6 +363,17 @@ describe('memory', () => {
     await run.wait(3 * RETENTION_US)
     expect(run.parts.store.compactedRevision).toBe(-1)
     expect([...run.parts.compactor.obstacles]).toEqual([['memory', 'live_data']])
+  })
+
+  test('a few deleted keys are compacted if they are long', async () => {
+    const run = await Run.start('memory')
+    await run.put(4, { key: (at) => newKey(at).padEnd(5000), bytes: 1 })
+    const all = { key: bytesFromLatin1('a'), rangeEnd: bytesFromLatin1('z') }
+    await run.propose('deleteRange', rpc.DeleteRangeRequest.encode(all))
+    await run.put(1, { bytes: 1 })
+    run.parts.memory.otherShare = 1.1
+    await run.wait(2 * RETENTION_US)
+    expect(run.historyCount).toBe(0)
   })
 
   test('a member that rejects writes compacts step by step, until it accepts them', async () => {

@@ -7,12 +7,23 @@ const SAMPLE_GROWTH_SHARE = 1 / 128
 /** An amount of history: overwritten values, deleted values and tombstones. */
 export interface HistorySize {
   readonly rowCount: number
+  /** The value size of all these rows. */
   readonly valueBytes: number
+  /** The part of `valueBytes` that is in tombstones, which hold only the deleted keys. */
+  readonly tombstoneBytes: number
 }
 
 /** What a compaction at `main` frees, including what compactions have freed since startup. */
 interface Sample extends HistorySize {
   readonly main: number
+}
+
+const noHistory = () => ({ rowCount: 0, valueBytes: 0, tombstoneBytes: 0 })
+
+function addRow(size: ReturnType<typeof noHistory>, isTombstone: boolean, bytes: number): void {
+  size.rowCount++
+  size.valueBytes += bytes
+  if (isTombstone) size.tombstoneBytes += bytes
 }
 
 /**
@@ -22,12 +33,12 @@ interface Sample extends HistorySize {
  */
 export class HistorySizes {
   /** The compacted revision. */
-  #compacted: Sample = { main: 0, rowCount: 0, valueBytes: 0 }
+  #compacted: Sample = { ...noHistory(), main: 0 }
   /** Later revisions, oldest first. */
   #samples: Sample[] = []
-  readonly #newest = { main: 0, rowCount: 0, valueBytes: 0 }
-  readonly #newestTombstones = { rowCount: 0, valueBytes: 0 }
-  readonly #freed = { rowCount: 0, valueBytes: 0 }
+  readonly #newest = { ...noHistory(), main: 0 }
+  #newestTombstones = noHistory()
+  readonly #freed = noHistory()
 
   /** The rows that compactions have freed since startup. */
   get freed(): HistorySize {
@@ -60,24 +71,23 @@ export class HistorySizes {
     const newest = this.#newest
     if (main <= newest.main) return
     if (this.#hasGrown()) this.#samples.push({ ...newest })
-    const tombstones = this.#newestTombstones
     newest.main = main
-    newest.rowCount += tombstones.rowCount
-    newest.valueBytes += tombstones.valueBytes
-    tombstones.rowCount = 0
-    tombstones.valueBytes = 0
+    const { rowCount, tombstoneBytes } = this.#newestTombstones
+    if (rowCount === 0) return
+    newest.rowCount += rowCount
+    newest.valueBytes += tombstoneBytes
+    newest.tombstoneBytes += tombstoneBytes
+    this.#newestTombstones = noHistory()
   }
 
   /** The newest revision has overwritten or deleted a value of this size. */
   onReplaced(valueBytes: number): void {
-    this.#newest.rowCount++
-    this.#newest.valueBytes += valueBytes
+    addRow(this.#newest, false, valueBytes)
   }
 
   /** The newest revision has added a tombstone of this size. */
   onTombstone(valueBytes: number): void {
-    this.#newestTombstones.rowCount++
-    this.#newestTombstones.valueBytes += valueBytes
+    addRow(this.#newestTombstones, true, valueBytes)
   }
 
   /** A compaction at `main` was applied. */
@@ -87,9 +97,8 @@ export class HistorySizes {
   }
 
   /** A compaction has freed a row of this size. */
-  onFreed(valueBytes: number): void {
-    this.#freed.rowCount++
-    this.#freed.valueBytes += valueBytes
+  onFreed(isTombstone: boolean, valueBytes: number): void {
+    addRow(this.#freed, isTombstone, valueBytes)
   }
 
   #hasGrown(): boolean {
@@ -106,10 +115,11 @@ export class HistorySizes {
     return this.#samples.findLast((sample) => sample.main <= main) ?? this.#compacted
   }
 
-  #withoutFreed({ rowCount, valueBytes }: HistorySize): HistorySize {
+  #withoutFreed({ rowCount, valueBytes, tombstoneBytes }: HistorySize): HistorySize {
     return {
       rowCount: Math.max(0, rowCount - this.#freed.rowCount),
       valueBytes: Math.max(0, valueBytes - this.#freed.valueBytes),
+      tombstoneBytes: Math.max(0, tombstoneBytes - this.#freed.tombstoneBytes),
     }
   }
 }

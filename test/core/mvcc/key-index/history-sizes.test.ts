@@ -41,7 +41,7 @@ test('the backlog of a compaction is what it then frees, also after a restart', 
     expect(forecastBytes - backend.inUseBytes).toBeLessThan(
       historyBytesMax / 100 + backlog.rowCount,
     )
-    expect(store.history.backlog).toEqual({ rowCount: 0, valueBytes: 0 })
+    expect(store.history.backlog).toEqual({ rowCount: 0, valueBytes: 0, tombstoneBytes: 0 })
   }
 })
 
