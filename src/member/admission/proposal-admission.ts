@@ -31,6 +31,7 @@ import { LeaderSuspicion } from './leader-suspicion.js'
 import { ProposalQueue } from './proposal-queue.js'
 import { SerialDeletions } from './serial-deletions.js'
 import { timeoutCause } from './timeout-cause.js'
+import { isUnblockingWrite } from './unblocking-write.js'
 import { WriteFences } from './write-fences.js'
 
 /** Whether the operation's strings survive UTF-8 encoding and decoding unchanged. */
@@ -202,9 +203,14 @@ export class ProposalAdmission {
 
   #verdict(operation: Operation, encoded: Uint8Array): Verdict {
     if (!LIMITED_OPERATIONS.has(operation)) return 'admit'
-    const { isShortOfMemory, space } = this.#options
+    const { current, isShortOfMemory, proposals, space } = this.#options
     const verdict = admissionVerdict(operation, encoded, {
-      isShortOfMemory: isShortOfMemory?.(encoded.length) === true,
+      isShortOfMemory:
+        isShortOfMemory?.(encoded.length) === true &&
+        !isUnblockingWrite(operation, encoded, {
+          pendingCount: proposals.count,
+          tombstones: current.state.store.history.newestTombstones,
+        }),
       isShortOfSpace: space?.checkRejectsGrowth() === true,
     })
     return verdict === 'admit' && buggify('member/serialize-write') ? 'serialize' : verdict

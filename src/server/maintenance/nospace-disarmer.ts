@@ -2,6 +2,7 @@ import { errors } from '../../base/errors.js'
 import { idToHex, type MemberId, memberId } from '../../base/ids.js'
 import type { Alarm } from '../../core/apply/alarms.js'
 import type { ClusterMember } from '../../core/membership/cluster-member.js'
+import { backendBytesOf } from '../../member/admission/quota.js'
 import type { Member } from '../../member/member.js'
 import type { BackendUsage, BackendUsageOutcome } from '../../net/peer/calls/backend-usage.js'
 import type { Clock } from '../../ports/clock.js'
@@ -18,16 +19,23 @@ const DELAY_MS_MIN = 5000
 const DELAY_MS_MAX = 600_000
 const ALL_MEMBERS = memberId(0n)
 
-/** What this member reports to the leader. */
-export const backendUsageOf = ({
-  backend,
-  settings,
-  appliedIndex,
-}: Pick<Member, 'appliedIndex' | 'backend' | 'settings'>): BackendUsage => ({
-  sizeBytes: backend.inUseBytes,
-  quotaBytes: Number.isFinite(settings.quotaBytes) ? settings.quotaBytes : -1,
-  appliedIndex,
-})
+/**
+ * What this member reports to the leader. If the newest revision is compacted, its tombstones are
+ * left out: only a write lets a compaction free them, and the alarm rejects that write.
+ */
+export function backendUsageOf(
+  member: Pick<Member, 'appliedIndex' | 'backend' | 'settings' | 'store'>,
+): BackendUsage {
+  const { appliedIndex, backend, settings, store } = member
+  const awaitsWrite =
+    store.compactedRevision === store.currentRevision && backend.inUseBytes < settings.quotaBytes
+  const tombstoneBytes = awaitsWrite ? backendBytesOf(store.history.newestTombstones) : 0
+  return {
+    sizeBytes: backend.inUseBytes - tombstoneBytes,
+    quotaBytes: Number.isFinite(settings.quotaBytes) ? settings.quotaBytes : -1,
+    appliedIndex,
+  }
+}
 
 export interface NoSpaceDisarmerOptions {
   readonly member: Pick<
@@ -41,6 +49,7 @@ export interface NoSpaceDisarmerOptions {
     | 'membership'
     | 'propose'
     | 'settings'
+    | 'store'
   >
   readonly clock: Pick<Clock, 'monotonicMs'>
   readonly log: Log

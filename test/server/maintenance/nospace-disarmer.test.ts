@@ -30,6 +30,7 @@ class Leader {
     alarms: this.alarms,
     backend: { inUseBytes: 100 },
     settings: { quotaBytes: 1000 },
+    store: { compactedRevision: 1, currentRevision: 2 },
     membership: { members: () => [{ id: 1n }, { id: 2n }] },
     propose: (_operation: string, encoded: Uint8Array, done: (outcome: object) => void): void => {
       const { memberID, alarm } = AlarmRequest.decode(encoded)

@@ -11,7 +11,7 @@ const RESPONSE_BYTES_MAX = 4096
 
 /** The JSON body of the response. */
 export interface BackendUsage {
-  /** The size that counts toward the quota. */
+  /** The size in use, without tombstones that only the next write lets a compaction free. */
   readonly sizeBytes: number
   /** Negative if the member has no quota. */
   readonly quotaBytes: number

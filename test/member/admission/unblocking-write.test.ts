@@ -1,0 +1,25 @@
+// Goal: a member that is short of memory admits exactly one small write after a large deletion, so
+// that a compaction can free the tombstones. Method: an in-memory member with long keys.
+import { expect, test } from 'vitest'
+import * as rpc from '../../../src/wire/rpc.js'
+import { MemberGroup } from '../member-group.js'
+
+const BUSY = 'TOO_MANY_REQUESTS'
+
+test.each([
+  [50, 1, ['applied', BUSY, BUSY]],
+  [50, 70_000, [BUSY, BUSY, BUSY]],
+  [40, 1, [BUSY, BUSY, BUSY]],
+])('after a deletion of %d keys, puts of %d bytes end as %j', async (count, bytes, expected) => {
+  let isShort = false
+  const group = await MemberGroup.start(1, { ports: { isShortOfMemory: () => isShort } })
+  const put = (key: string) =>
+    group.propose(0, 'put', rpc.PutRequest.encode({ key: Buffer.from(key) }))
+  for (let at = 0; at < count; at++) await put(`k${at}`.padEnd(3000))
+  isShort = true
+  const all = { key: Buffer.from('k'), rangeEnd: Buffer.from('l') }
+  await group.propose(0, 'deleteRange', rpc.DeleteRangeRequest.encode(all))
+  expect(await group.propose(0, 'leaseGrant', rpc.LeaseGrantRequest.encode({ TTL: 10 }))).toBe(BUSY)
+  const key = 'a'.repeat(bytes)
+  expect([...(await Promise.all([put(key), put(key)])), await put(key)]).toEqual(expected)
+})
