@@ -9,6 +9,7 @@ import {
   lacksPressureCompaction,
   PRESSURE_FLAG,
   pressureObstacle,
+  probeCommands,
   SUGGESTED_PRESSURE_FLAG,
 } from './pressure-compaction.js'
 import { etcdctl } from './suggestion.js'
@@ -18,6 +19,9 @@ const QUOTA_BYTES = 2 * 1024 ** 3
 /** Fractions of the quota at which a finding is advice, and a danger. */
 const FILLED = 0.6
 const NEARLY_FULL = 0.85
+/** Above `NEARLY_FULL`, a backend still has room for writes with this much of its quota free. */
+const HEADROOM_SHARE = 0.02
+const HEADROOM_BYTES = 2 * 1024 ** 2
 /** Less reclaimable space than this is not reported. */
 const FREE_BYTES_MIN = 256 * 1024 ** 2
 /** This many retained revisions suggest that compaction is not running. */
@@ -46,6 +50,8 @@ interface Space {
 const quotaUsageOf = ({ metrics }: Observation): number | undefined =>
   metrics?.value('etcd_server_quota_backend_used_bytes')
 
+const revisionOf = ({ status }: Observation): number => status?.header?.revision ?? 0
+
 const spacesOf = (observations: readonly Observation[]): readonly Space[] =>
   observations.flatMap((observation) => {
     const { metrics, flags, status } = observation
@@ -66,6 +72,11 @@ const spacesOf = (observations: readonly Observation[]): readonly Space[] =>
 
 const shareOf = ({ usedBytes, quotaBytes }: Space): number => usedBytes / quotaBytes
 
+/** Whether writes would succeed for a while, if no alarm were active. */
+const hasHeadroom = (space: Space): boolean =>
+  shareOf(space) < NEARLY_FULL ||
+  space.quotaBytes - space.usedBytes > Math.max(HEADROOM_BYTES, HEADROOM_SHARE * space.quotaBytes)
+
 /** Whether any member is full enough to warrant a survey of the key prefixes. */
 export const isSpaceShort = (observations: readonly Observation[]): boolean =>
   spacesOf(observations).some((space) => shareOf(space) >= FILLED)
@@ -75,8 +86,6 @@ interface Plan {
   readonly cause: string
   readonly remedy: string
   readonly commands: readonly string[]
-  /** Whether the commands alone free the space. */
-  readonly isComplete: boolean
   /** Whether the member will do this by itself, in time. */
   readonly isAutomatic?: boolean
 }
@@ -91,13 +100,16 @@ function defragment(examination: Examination, members: readonly Observation[]): 
 const needingDefragmentation = (members: readonly Observation[]): readonly Observation[] =>
   members.filter((member) => quotaUsageOf(member) === undefined)
 
-function defragmentPlan(examination: Examination, fullest: Space, full: readonly Space[]): Plan {
+function defragmentPlan(
+  examination: Examination,
+  full: readonly [Space, ...Space[]],
+  disarm: readonly string[],
+): Plan {
   const members = needingDefragmentation(full.map(({ observation }) => observation))
   return {
-    cause: `Only ${humanSize(fullest.inUseBytes)} are in use.`,
-    remedy: members.length === 0 ? 'disarm the alarm' : 'defragment the backend',
-    commands: defragment(examination, members),
-    isComplete: true,
+    cause: `Only ${humanSize(full[0].inUseBytes)} are in use.`,
+    remedy: 'defragment the backend',
+    commands: [...defragment(examination, members), ...disarm],
   }
 }
 
@@ -109,25 +121,60 @@ function prevention({ observations }: Examination, member: Observation): string 
     : 'set --auto-compaction-retention'
 }
 
-function compactionPlan(examination: Examination, space: Space, revision: number): Plan {
-  const { liveBytes, observations } = examination
+/** Discards all old revisions, and returns their space to the quota of every member. */
+const compactionCommands = (examination: Examination, revision: number): readonly string[] => [
+  etcdctl(examination, ['compaction', String(revision), '--physical'], { isSlow: true }),
+  ...defragment(examination, needingDefragmentation(examination.observations)),
+]
+
+/** With compaction under pressure, discarding history is advised only while puts are rejected. */
+function historyPlan(examination: Examination, space: Space, disarm: readonly string[]): Plan {
+  const { liveBytes } = examination
   const { inUseBytes, observation } = space
-  const compact = ['compaction', String(revision), '--physical']
+  const cause =
+    liveBytes === undefined
+      ? 'It is unknown how much of that is old revisions.'
+      : `Old revisions take about ${humanSize(inUseBytes - liveBytes)}, and live keys about ` +
+        `${humanSize(liveBytes)}.`
+  const prevent = prevention(examination, observation)
+  const discard =
+    'free the quota by discarding all old revisions, which makes lagging watchers fail'
+  const commands = [...compactionCommands(examination, revisionOf(observation)), ...disarm]
+  if (!compactsUnderPressure(observation)) {
+    const remedy =
+      shareOf(space) < NEARLY_FULL
+        ? `${prevent}; if you need no history, you can also ${discard}`
+        : `${discard}; to prevent a recurrence, ${prevent}`
+    return { cause, remedy, commands }
+  }
+  if (pressureObstacle(observation, 'quota') === undefined) {
+    const remedy =
+      'run doctor again in a moment, because the oldest history is being compacted; if this ' +
+      'finding stays, slow the writers down, or raise --quota-backend-bytes'
+    return { cause, remedy, commands: [], isAutomatic: true }
+  }
+  const wait = 'wait until the history is older than the retention'
+  if (disarm.length === 0)
+    return { cause, remedy: `${wait}; if the backend keeps growing, ${prevent}`, commands: [] }
+  const remedy =
+    `${wait}, and run doctor again. To resume writes now, ${discard}; to prevent a recurrence, ` +
+    prevent
+  return { cause, remedy, commands }
+}
+
+/** Everything is compacted, but a compaction keeps the tombstones of its own revision. */
+function tombstonePlan(examination: Examination, space: Space, disarm: readonly string[]): Plan {
   return {
     cause:
-      liveBytes === undefined
-        ? 'It is unknown how much of that is old revisions.'
-        : `Old revisions take about ${humanSize(inUseBytes - liveBytes)}, and live keys about ` +
-          `${humanSize(liveBytes)}.`,
-    remedy:
-      'free the quota by discarding all old revisions, which makes lagging watchers fail; to ' +
-      `prevent a recurrence, ${prevention(examination, observation)}`,
+      `Live keys take only about ${humanSize(examination.liveBytes ?? 0)}. The rest is probably ` +
+      'tombstones, which a compaction keeps at its own revision.',
+    remedy: 'write once, and compact again',
     commands: [
-      etcdctl(examination, compact, { isSlow: true }),
-      ...defragment(examination, needingDefragmentation(observations)),
+      ...defragment(examination, needingDefragmentation(examination.observations)),
+      ...disarm,
+      ...probeCommands(examination),
+      ...compactionCommands(examination, revisionOf(space.observation) + 1),
     ],
-    isComplete: true,
-    isAutomatic: compactsUnderPressure(observation),
   }
 }
 
@@ -148,49 +195,45 @@ function liveKeysPlan(examination: Examination, { usedBytes, quotaBytes }: Space
       `restart all members with ${raise}, or delete unneeded keys; then run doctor again` +
       (commands.length === 0 ? '' : '. This command lists keys of the largest prefix'),
     commands,
-    isComplete: false,
   }
 }
 
-/** Chooses the least destructive way to get below `targetShare` of the quota. */
+/**
+ * Chooses the least destructive way to get below `targetShare` of the quota. `disarm` has the
+ * command that ends the alarm, if the plan must do that too.
+ */
 function planFor(
   examination: Examination,
-  [fullest, ...others]: readonly [Space, ...Space[]],
+  full: readonly [Space, ...Space[]],
   targetShare: number,
+  disarm: readonly string[],
 ): Plan {
   const { liveBytes } = examination
+  const [fullest] = full
   const { quotaBytes, observation } = fullest
   const inUseBytes = quotaUsageOf(observation) ?? fullest.inUseBytes
-  const defragmentOnly = defragmentPlan(examination, fullest, [fullest, ...others])
-  if (inUseBytes < FILLED * quotaBytes) return defragmentOnly
-  if (pressureObstacle(observation, 'quota')?.isLiveData) return liveKeysPlan(examination, fullest)
-  const revision = observation.status?.header?.revision ?? 0
-  const compacted = observation.metrics?.value('etcd_debugging_mvcc_compact_revision') ?? 0
+  if (inUseBytes < targetShare * quotaBytes) return defragmentPlan(examination, full, disarm)
   const liveBytesMax = Math.min(targetShare * quotaBytes, (1 - HISTORY_SHARE_MIN) * inUseBytes)
-  if (revision > compacted && (liveBytes ?? 0) < liveBytesMax)
-    return compactionPlan(examination, fullest, revision)
-  return inUseBytes < targetShare * quotaBytes ? defragmentOnly : liveKeysPlan(examination, fullest)
+  const isLiveData = pressureObstacle(observation, 'quota')?.reason === 'live_data'
+  if (isLiveData || (liveBytes ?? 0) >= liveBytesMax) return liveKeysPlan(examination, fullest)
+  const compacted = observation.metrics?.value('etcd_debugging_mvcc_compact_revision') ?? 0
+  if (revisionOf(observation) > compacted) return historyPlan(examination, fullest, disarm)
+  return liveBytes !== undefined && inUseBytes < quotaBytes
+    ? tombstonePlan(examination, fullest, disarm)
+    : liveKeysPlan(examination, fullest)
 }
 
 /** One finding for all members, because they hold the same data and are compacted together. */
-function checkQuota(examination: Examination): readonly Finding[] {
-  const isAlarmed = examination.alarms.some(({ alarm }) => alarm === 'NOSPACE')
-  const alarm = 'The backend quota is exhausted (alarm NOSPACE). Puts are rejected.'
-  const disarm = etcdctl(examination, ['alarm', 'disarm'])
+function checkUsage(examination: Examination, disarm: readonly string[]): readonly Finding[] {
   const full = spacesOf(examination.observations).filter((space) => shareOf(space) >= FILLED)
   const [fullest, ...others] = full.toSorted((one, other) => shareOf(other) - shareOf(one))
-  if (fullest === undefined) {
-    const what =
-      'Puts are rejected, because the NOSPACE alarm is still active. There is space again.'
-    const remedy = 'disarm the alarm'
-    return isAlarmed
-      ? [{ severity: 'broken', about: 'cluster', what, remedy, commands: [disarm] }]
-      : []
-  }
-  const isUrgent = isAlarmed || shareOf(fullest) >= NEARLY_FULL
-  const plan = planFor(examination, [fullest, ...others], isUrgent ? NEARLY_FULL : FILLED)
+  if (fullest === undefined) return []
+  const isAlarmed = disarm.length > 0
+  const isUrgent = shareOf(fullest) >= NEARLY_FULL
+  const plan = planFor(examination, [fullest, ...others], isUrgent ? NEARLY_FULL : FILLED, disarm)
+  if (!isUrgent && plan.isAutomatic) return []
   const obstacle = pressureObstacle(fullest.observation, 'quota')?.sentence
-  if (!isUrgent && plan.isAutomatic && obstacle === undefined) return []
+  const alarm = 'The backend quota is exhausted (alarm NOSPACE). Puts are rejected.'
   const usage =
     `The backend uses ${humanSize(fullest.usedBytes)}, ${Math.round(shareOf(fullest) * 100)}% of ` +
     'its quota.'
@@ -201,8 +244,22 @@ function checkQuota(examination: Examination): readonly Finding[] {
       about: listed(full.map(({ observation }) => observation.name)),
       what: [state, plan.cause, obstacle, largestTenants(examination)].filter(Boolean).join(' '),
       remedy: plan.remedy,
-      commands: [...plan.commands, ...(isAlarmed && plan.isComplete ? [disarm] : [])],
+      commands: plan.commands,
     },
+  ]
+}
+
+/** An alarm that only needs disarming is a finding of its own, so that it costs no history. */
+function checkQuota(examination: Examination): readonly Finding[] {
+  if (!examination.alarms.some(({ alarm }) => alarm === 'NOSPACE'))
+    return checkUsage(examination, [])
+  const commands = [etcdctl(examination, ['alarm', 'disarm'])]
+  if (!spacesOf(examination.observations).every(hasHeadroom))
+    return checkUsage(examination, commands)
+  const what = 'Puts are rejected, because the NOSPACE alarm is still active. There is space again.'
+  return [
+    { severity: 'broken', about: 'cluster', what, remedy: 'disarm the alarm', commands },
+    ...checkUsage(examination, []),
   ]
 }
 

@@ -1,5 +1,5 @@
 // Goal: doctor suggests --pressure-compaction-retention only to members that have the flag, says why
-// it compacts nothing, and does not report the history that it keeps on purpose. Method: the metrics
+// it cannot compact, and does not report the history that it keeps on purpose. Method: the metrics
 // that a member publishes in each state.
 import { expect, test } from 'vitest'
 import { Metrics } from '../../src/api/ops/metrics.js'
@@ -43,19 +43,17 @@ async function findingsOf(state: State, use: number | 'memory'): Promise<readonl
 }
 
 test.each<[State, number | 'memory', RegExp]>([
-  ['off', 0.7, new RegExp(`-> .* start all members with ${FLAG} 5m$`)],
+  ['off', 0.7, new RegExp(`-> start all members with ${FLAG} 5m; if you need no history`)],
   ['off', 'memory', new RegExp(`-> raise .* start these members with ${FLAG} 5m$`)],
-  ['unsupported', 0.7, /-> .* set --auto-compaction-retention$/],
+  ['unsupported', 0.7, /-> set --auto-compaction-retention; if you need no history/],
   ['unsupported', 'memory', /compact after each batch$/],
-  ['live_data', 0.8, /Live keys take the space.* compacts nothing, .* -> .*delete unneeded keys/],
-  ['live_data', 'memory', /Live keys or clients take the memory.* compacts nothing/],
-  [
-    'retention',
-    0.8,
-    new RegExp(`compacts nothing, because the history is younger.* lower ${FLAG}`),
-  ],
-  ['retention', 'memory', /compacts nothing, because the history is younger/],
-  ['on', 0.9, /discarding all old revisions/],
+  ['live_data', 0.8, /Live keys take the space.* can free little, .* -> .*delete unneeded keys/],
+  ['live_data', 'memory', /Live keys or clients take the memory.* can free little.* delete keys/],
+  ['retention', 0.8, new RegExp(`keeps the remaining history.* -> wait .* lower ${FLAG}`)],
+  ['retention', 'memory', /keeps the remaining history.* Otherwise wait until/],
+  ['tombstones', 'memory', /only after another write.* Otherwise write once/],
+  ['on', 0.9, /-> run doctor again in a moment/],
+  ['on', 'memory', /Otherwise run doctor again in a moment/],
 ])('the flag is %s at a use of %s', async (state, use, expected) => {
   expect(await findingsOf(state, use)).toEqual([expect.stringMatching(expected)])
 })

@@ -3,7 +3,7 @@
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { describe, expect, onTestFinished, test } from 'vitest'
+import { describe, expect, onTestFinished, test, vi } from 'vitest'
 import type { EtcdOptions } from '../../../src/server/etcd.js'
 import { startMember } from '../../client/test-member.js'
 import { type Issued, issue } from '../../platform/tls/issuer.js'
@@ -18,6 +18,12 @@ async function started(options: EtcdOptions = {}) {
     operator: new Operator(['--endpoints', member.url]),
   }
 }
+
+const POLLING = { timeout: 60_000, interval: 100 }
+const found = (operator: Operator, pattern: RegExp) =>
+  vi.waitUntil(() => operator.finding(pattern), POLLING)
+const gone = (operator: Operator, pattern: RegExp) =>
+  vi.waitUntil(async () => (await operator.finding(pattern)) === undefined, POLLING)
 
 describe('a full backend', () => {
   const QUOTA = { quotaBackendBytes: 4_000_000 }
@@ -68,6 +74,96 @@ describe('a full backend', () => {
     await operator.ctl('del', '--prefix', '--', prefix)
     await operator.ctl('compaction', '8', '--physical')
     expect(await operator.finding(/of its quota/)).toBeUndefined()
+  })
+
+  test('with an alarm that only needs disarming keeps its history', async () => {
+    const { client, operator } = await started(QUOTA)
+    for (const key of keys(6, () => 'k')) await client.put(key, VALUE)
+    await expect(client.put('k', VALUE.repeat(3))).rejects.toThrow('database space exceeded')
+    await client.delete('none')
+    expect((await operator.fix(/NOSPACE/)).commands).toEqual([expect.stringMatching(/disarm$/)])
+    await client.put('k', 'small')
+    expect((await operator.ctl('get', 'k', '--rev', '2', '--keys-only')).code).toBe(0)
+  })
+
+  const RETAINED = { pressureCompactionRetention: '1h' }
+  /** A test cannot wait for the five minutes that doctor suggests. */
+  const BRIEF = { pressureCompactionRetention: '1s' }
+  const DOUBLED = { quotaBackendBytes: 8_000_000 }
+
+  test.each([
+    ['restart all members with --quota-backend-bytes 8000000', 7, {}, DOUBLED],
+    ['start all members with --pressure-compaction-retention', 1, {}, BRIEF],
+    ['lower --pressure-compaction-retention', 1, RETAINED, BRIEF],
+  ])('keeps its recent history with the advice: %s', async (advice, keyCount, before, after) => {
+    const options = { ...QUOTA, unsafeNoFsync: true, ...before }
+    const member = await startMember(options)
+    onTestFinished(() => member.stop())
+    const operator = new Operator(['--endpoints', member.url])
+    for (const key of keys(8, (at) => `k${at % keyCount}`)) await operator.ctl('put', key, VALUE)
+    expect((await found(operator, /NOSPACE/)).remedy).toContain(advice)
+    Object.assign(options, after)
+    await member.restart()
+    await found(operator, /There is space again/)
+    await operator.fix(/NOSPACE/)
+    expect((await operator.ctl('get', 'k0', '--rev', '6', '--keys-only')).code).toBe(0)
+    expect((await operator.ctl('put', 'k', VALUE)).code).toBe(0)
+  })
+
+  /** Fills a member with long keys until it raises the alarm, and deletes them all at once. */
+  async function emptied(options: EtcdOptions) {
+    const parts = await started({ ...QUOTA, ...options })
+    const fill = async () => {
+      for (const key of keys(50, (at) => `/old/${at}`.padEnd(90_000, 'k')))
+        await parts.client.put(key, 'x'.repeat(10_000))
+    }
+    await expect(fill()).rejects.toThrow('database space exceeded')
+    await parts.operator.ctl('del', '--prefix', '/old/')
+    return parts
+  }
+
+  test('with the tombstones of one deletion is emptied in two steps', async () => {
+    const { client, operator } = await emptied({})
+    await operator.fix(/NOSPACE/)
+    await operator.fix(/probably tombstones/)
+    expect(await operator.finding(/of its quota/)).toBeUndefined()
+    await client.put('k', VALUE)
+  })
+
+  test('with tombstones and without headroom is disarmed before the write', async () => {
+    const { client, operator } = await emptied({})
+    const { header } = JSON.parse((await operator.ctl('get', 'k', '-w', 'json')).stdout)
+    await operator.ctl('compaction', String(header.revision), '--physical')
+    await operator.fix(/NOSPACE.*probably tombstones/)
+    await client.put('k', VALUE)
+  })
+
+  describe('with --pressure-compaction-retention', () => {
+    test('blames live keys only until they are deleted', async () => {
+      const { client, operator } = await started({ ...QUOTA, ...RETAINED })
+      for (const key of keys(7, (at) => `/big/${at}`)) await client.put(key, VALUE)
+      await expect(client.put('k', VALUE)).rejects.toThrow('database space exceeded')
+      await found(operator, /NOSPACE.*Live keys take the space.*can free little/)
+      await operator.ctl('del', '--prefix', '/big/')
+      await found(operator, /Old revisions take about 3.*keeps the remaining history/)
+      await operator.fix(/NOSPACE/)
+      await client.put('k', VALUE)
+    })
+
+    test('keeps young history while writes succeed', async () => {
+      const { client, operator } = await started({ ...QUOTA, ...RETAINED })
+      for (const key of keys(7, () => 'k')) await client.put(key, VALUE)
+      const { commands = [], remedy } = await found(operator, /keeps the remaining history/)
+      expect([commands, remedy]).toEqual([[], expect.stringMatching(/^wait until/)])
+    })
+
+    test('and --auto-disarm-nospace recovers by itself from a deletion of all keys', async () => {
+      const flags = { ...BRIEF, autoDisarmNospace: true }
+      const { client, operator } = await emptied(flags)
+      await gone(operator, /NOSPACE/)
+      await client.put('k', 'small')
+      await gone(operator, /of its quota/)
+    })
   })
 })
 
