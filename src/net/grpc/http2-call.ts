@@ -88,6 +88,11 @@ export class Http2Call extends ServerCall implements StreamConsumer {
     return this.#stream.queuedBytes
   }
 
+  /** Sends even pooled responses before the large responses of other calls. */
+  keepPriority(): void {
+    this.#stream.canBeBulk = false
+  }
+
   onData(bytes: Uint8Array, start: number, end: number): void {
     let at = start
     while (at < end && !this.isFinished) {

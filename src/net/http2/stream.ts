@@ -77,6 +77,8 @@ export class Http2Stream {
   isReadingPaused = false
   /** Whether the stream has queued a pooled part, which only large responses have. */
   isBulk = false
+  /** False for a watch on a client thread, whose events are pooled too, but must not yield. */
+  canBeBulk = true
 
   readonly #host: StreamHost
   readonly #sender: Sender
@@ -349,7 +351,7 @@ export class Http2Stream {
     if (part.length === 0) return
     if (this.#parts === NO_PARTS) this.#parts = []
     this.#parts.push(part)
-    if (part instanceof PooledBuffer) this.isBulk = true
+    if (part instanceof PooledBuffer) this.isBulk = this.canBeBulk
     this.#sender.output?.hold(part)
     this.queuedBytes += part.length
     this.#sender.queuedBytes += part.length

@@ -125,6 +125,18 @@ test('small responses overtake a large one, but leave it half of the connection'
   expect(ids.findLastIndex((id) => id !== 1)).toBeLessThan(512 + 32)
 })
 
+test('pooled watch events overtake a large response too', async () => {
+  const { sender, stream, streamOf, receiveAll } = await openStream(false)
+  sender.window = 0
+  stream.sendParts([pooled(PART_BYTES)])
+  const watch = streamOf(3)
+  watch.canBeBulk = false
+  watch.sendParts([pooled(PART_BYTES)])
+  sender.window = WINDOW_BYTES
+  sender.pump()
+  expect(framesOf(await receiveAll()).map(({ id }) => id)).toEqual([3, 3, 3, 3, 1, 1, 1, 1])
+})
+
 test('large responses alternate by frame, so that none looks stalled on a slow link', async () => {
   const { sender, streamOf, receiveAll } = await openStream(false)
   sender.window = 0
