@@ -43,7 +43,7 @@ export interface EtcdSettings {
   readonly memoryLimit?: number | undefined
   /**
    * Number of worker threads for client connections (0: none). -1: one per two CPU cores,
-   * or none with fewer than four cores. Experimental; not measured on more than two cores.
+   * or none with fewer than four cores. Not measured on more than two cores.
    * Default `0`.
    */
   readonly clientThreads?: number | undefined

@@ -2,6 +2,7 @@
 
 import { visibleText } from '../base/format/visible-text.js'
 import { checkCertificates } from './check-certificates.js'
+import { checkClientThreads } from './check-client-threads.js'
 import { checkLatency } from './check-latency.js'
 import { checkLeaderPriority } from './check-leader-priority.js'
 import { checkMaintenance } from './check-maintenance.js'
@@ -27,6 +28,7 @@ const CHECKS = [
   checkMemory,
   checkTenants,
   checkLatency,
+  checkClientThreads,
   checkLeaderPriority,
 ]
 

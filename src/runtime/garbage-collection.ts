@@ -20,8 +20,10 @@ export function collectGarbage(type: 'minor' | 'major' | 'compact'): void {
   if (!isRuntimeTuningEnabled()) return
   if (collect === undefined) {
     setFlagsFromString('--expose-gc')
-    collect = runInNewContext('gc') as Collect
+    collect = runInNewContext('globalThis.gc') as Collect | undefined
     setFlagsFromString('--no-expose-gc')
+    // All threads share the flag, so a client thread may have reset it. The next call tries again.
+    if (collect === undefined) return
   }
   if (type === 'minor') {
     collect({ type })

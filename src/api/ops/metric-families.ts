@@ -80,6 +80,13 @@ export const FAMILIES = {
     'Requests and connections that were rejected because the memory budget was exhausted.',
     ['use'],
   ),
+  etcd_server_client_threads: gauge('Client threads that are running.'),
+  etcd_server_client_threads_automatic: gauge(
+    'Client threads that --client-threads=-1 would start with these cores and limits.',
+  ),
+  etcd_server_main_thread_utilization: gauge(
+    'Fraction of the last 30 seconds in which the main thread was busy. 0 right after a start.',
+  ),
   etcd_server_audit_lines_lost_total: counter('Audit log lines that could not be written.'),
   etcd_server_v2_unprotected: gauge(
     '1 if v3 authentication is enabled, but v2 keys can be written without a user.',

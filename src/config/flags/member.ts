@@ -117,7 +117,7 @@ export const memberFlags = [
     default: '0',
     help:
       'Number of worker threads for client connections (0: none). -1: one per two CPU cores,\n' +
-      'or none with fewer than four cores. Experimental; not measured on more than two cores.',
+      'or none with fewer than four cores. Not measured on more than two cores.',
   },
   {
     name: 'runtime-tuning',

@@ -56,7 +56,7 @@ import { type ClientHttp, createClientHttp } from './http-routes.js'
 import { slowCallLog } from './slow-call-log.js'
 import { startupProbeHandler } from './startup-probes.js'
 import { tenantMetricsAccess } from './tenant-metrics-access.js'
-import { createClientThreads, threadService } from './thread-setup.js'
+import { createClientThreads, feedThreadMetrics, threadService } from './thread-setup.js'
 import { createMemberSource } from './v2-source.js'
 import { v3Methods } from './v3-methods.js'
 
@@ -220,6 +220,7 @@ export class ClientPort {
     const { http1, app } = await this.#createHttp(service)
     const isSplit = config.listenClientHttpUrls.length > 0
     const threads = this.#threads
+    feedThreadMetrics(this.#options.metrics, config, threads)
     if (threads !== undefined) {
       const exchange = (socket: Duplex): void => void app.server.emit('connection', socket)
       const pages = isSplit ? undefined : { http1, exchange }

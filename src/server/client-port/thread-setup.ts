@@ -5,6 +5,7 @@
 import type { Socket } from 'node:net'
 import { totalmem } from 'node:os'
 import type { Duplex } from 'node:stream'
+import type { Metrics } from '../../api/ops/metrics.js'
 import type { ServerConfig } from '../../config/server-config.js'
 import type { CallMemory } from '../../net/grpc/call-memory.js'
 import type { Http2Limits } from '../../net/http2/limits.js'
@@ -83,12 +84,24 @@ export async function createClientThreads(
   limit?.reserve(count * THREAD_DESCRIPTORS)
   if (count === 0) return undefined
   const { ClientThreads } = await import('../workers/client-threads.js')
-  return new ClientThreads({ count, log })
+  return new ClientThreads({ count, log, memoryLimitBytes: config.memoryLimitBytes })
+}
+
+/** Publishes how many threads run, and how many could. `etcdctl doctor` compares them. */
+export function feedThreadMetrics(
+  metrics: Metrics,
+  config: ServerConfig,
+  threads: ClientThreads | undefined,
+): void {
+  metrics.onScrape(() => {
+    metrics.set('etcd_server_client_threads', threads?.running.length ?? 0)
+    metrics.set('etcd_server_client_threads_automatic', threadsThatFit(config))
+  })
 }
 
 function threadsThatFit({ memoryLimitBytes }: ServerConfig): number {
   // Handing sockets to threads has been tested only on Linux.
-  if (!IS_LINUX) return 0
+  if (!IS_LINUX || !isRuntimeTuningEnabled()) return 0
   return automaticThreadCount({
     processors: cpuCount(),
     memoryBytes: memoryLimit(memoryLimitBytes) ?? totalmem(),

@@ -32,6 +32,7 @@ import { withBoundPorts } from '../listeners/bound-urls.js'
 import { allocateDescriptors } from '../listeners/descriptor-budget.js'
 import { CorruptionChecker } from '../maintenance/corruption-checker.js'
 import { releaseMemoryWhenIdle } from '../memory/idle-release.js'
+import { feedMainThreadUtilization } from '../metrics/main-thread-utilization.js'
 import { MemberOverview } from '../overview/member-overview.js'
 import { lateCorruption } from '../recovery/late-corruption.js'
 import {
@@ -216,6 +217,7 @@ export async function startServer(server: ServerParts): Promise<void> {
     const { memory, clock, timers } = server
     releaseMemoryWhenIdle({ member, memory, clock, timers, heapRoom })
   }
+  feedMainThreadUtilization(server.metrics, server.timers)
   server.health.setStatus('', 'SERVING')
   // Testcontainers waits for this line of etcd's.
   server.log.info('grpc service status changed', { service: '', status: 'SERVING' })

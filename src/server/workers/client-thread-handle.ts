@@ -84,7 +84,7 @@ export class ClientThreadHandle {
   #onShutdownStep: ((hasBoundedCalls: boolean) => void) | undefined
 
   /** Throws if the thread cannot be created. */
-  constructor(program: URL, events: ClientThreadEvents) {
+  constructor(program: URL, memoryLimitBytes: number, events: ClientThreadEvents) {
     this.#events = events
     this.settled = new Promise((resolve) => {
       this.#settle = resolve
@@ -106,6 +106,7 @@ export class ClientThreadHandle {
       toWorker,
       wakeupPort,
       sockets: this.#sockets.address,
+      memoryLimitBytes,
     }
     try {
       this.#worker = startWorker(program, { workerData: channels, transferList: [wakeupPort] })

@@ -6,6 +6,7 @@ import { receiveSockets } from '../../runtime/socket-transfer.js'
 import { enableKeepAlive } from '../../runtime/tcp-keep-alive.js'
 import { FrameLink } from './frame-link.js'
 import { RingReader, RingWriter } from './ring-buffer.js'
+import { watchThreadMemory } from './thread-memory.js'
 import {
   type FromThread,
   portWakeup,
@@ -34,6 +35,7 @@ function onLineClosed(): never {
 
 port.on('message', ({ settings }: ToThread) => {
   server = new ThreadServer(link, settings, report)
+  watchThreadMemory(channels.memoryLimitBytes, server.budget)
   receiveSockets(channels.sockets, (id, socket) => {
     if (socket !== undefined) enableKeepAlive(socket)
     server?.onSocket(id, socket)

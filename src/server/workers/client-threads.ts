@@ -23,6 +23,8 @@ const LOST_WARNING_INTERVAL_MS = 60_000
 export interface ClientThreadsOptions {
   readonly count: number
   readonly log: Log
+  /** `--memory-limit`. Default: the container's limit. */
+  readonly memoryLimitBytes?: number
   /** The worker's entry point. Default: the one from the build. */
   readonly program?: URL
 }
@@ -74,6 +76,7 @@ export class ClientThreads {
     }))
     for (const at of this.#slots.keys()) this.#serve(at)
     await Promise.all(this.running.map(({ settled }) => settled))
+    this.#options.log.info('started client threads', { 'client-threads': this.running.length })
     return this.#counts.map((counts) => new SharedCallMetrics(counts))
   }
 
@@ -119,7 +122,7 @@ export class ClientThreads {
   #start(at: number): void {
     if (this.#isStopping) return
     try {
-      this.#slots[at] = new ClientThreadHandle(this.#program, {
+      this.#slots[at] = new ClientThreadHandle(this.#program, this.#options.memoryLimitBytes ?? 0, {
         onEnd: (reason) => this.#onFailure(at, reason),
         onLost: (reason) => this.#onLost(reason),
       })

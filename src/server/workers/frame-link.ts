@@ -12,8 +12,6 @@ import { BODY, FRAME_HEADER_BYTES, writeUint32 } from './frame-header.js'
 import { FrameReader, type FrameReceiver } from './frame-reader.js'
 import type { RingReader, RingWriter } from './ring-buffer.js'
 
-export type { FrameHeader } from './frame-header.js'
-
 /** This much buffered output is flushed immediately. */
 const FLUSH_BYTES = 65_536
 /** Bytes read from the ring per event-loop iteration. */

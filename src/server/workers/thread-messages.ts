@@ -10,13 +10,15 @@ import type { RelayedMethod } from './call-relay.js'
 import type { Wakeup } from './frame-link.js'
 import type { SharedCallMetricsOptions } from './shared-call-metrics.js'
 
-/** The `workerData` of a worker thread: its channels to the main thread. */
+/** The `workerData` of a worker thread: its channels to the main thread, and its limit. */
 export interface ThreadChannels {
   /** The frame rings, to and from the main thread. */
   readonly toMain: SharedArrayBuffer
   readonly toWorker: SharedArrayBuffer
   readonly wakeupPort: MessagePort
   readonly sockets: SocketChannelAddress
+  /** `--memory-limit`; 0 selects the container's limit. */
+  readonly memoryLimitBytes: number
 }
 
 /** What a worker thread serves. Sent once, when the member is available. */

@@ -22,8 +22,9 @@ import type { Log } from '../../ports/log.js'
 import { ELEMENTS_UNLIMITED } from '../../wire/reader.js'
 import { CallRelay, WAITING_BYTES_MAX } from './call-relay.js'
 import { verifiedNames } from './client-certificate-names.js'
+import type { FrameHeader } from './frame-header.js'
 import { PROTOCOL, TO_MAIN, TO_WORKER } from './frame-kinds.js'
-import type { FrameHeader, FrameLink } from './frame-link.js'
+import type { FrameLink } from './frame-link.js'
 import { SharedCallMetrics } from './shared-call-metrics.js'
 import { type Handoff, SocketHandoffs } from './socket-handoffs.js'
 import {
@@ -42,6 +43,8 @@ const WAITING_SHARE = 1 / 4
  * relays complete requests to the main thread, and tunnels plain HTTP to it.
  */
 export class ThreadServer {
+  /** This thread's view of the member's memory budget. */
+  readonly budget: MemoryBudget
   readonly #settings: ThreadSettings
   readonly #link: FrameLink
   readonly #report: (message: FromThread) => void
@@ -58,6 +61,7 @@ export class ThreadServer {
     this.#link = link
     this.#report = report
     const budget = settings.budget ? MemoryBudget.join(settings.budget) : new MemoryBudget()
+    this.budget = budget
     const waitingBytesMax = Math.min(WAITING_BYTES_MAX, budget.bytesMax * WAITING_SHARE)
     this.#relay = new CallRelay(link, settings.methods, waitingBytesMax)
     this.#tunnels = new Tunnels(link)

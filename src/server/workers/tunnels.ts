@@ -1,6 +1,7 @@
 import type { Duplex } from 'node:stream'
+import type { FrameHeader } from './frame-header.js'
 import { TO_MAIN, TUNNEL } from './frame-kinds.js'
-import type { FrameHeader, FrameLink } from './frame-link.js'
+import type { FrameLink } from './frame-link.js'
 import { TunnelEnd, type TunnelInfo } from './tunnel-end.js'
 
 const utf8 = new TextEncoder()
