@@ -3,11 +3,11 @@
 # injects one fault, and checks what every client and watcher saw against each other and against the WAL. Prints a
 # line for each run; the histories of failed runs stay in .tmp/robustness. Needs root and Go. With --mixed, clusters have
 # members of etcd 3.6.17 too.
-# Usage: test/external/robustness.sh [--server PROGRAM | --mixed] [--run PATTERN] [--fault PATTERN] [--count COUNT]
+# Usage: test/external/robustness.sh [--server PROGRAM | --mixed] [--client-threads COUNT] [--run PATTERN] [--fault PATTERN] [--count COUNT]
 set -euo pipefail
 cd "$(dirname "$0")/../.."
 . test/external/etcd-suites.sh
-server=$PWD/bin/etcd mixed='' pattern=. fault='' count=1
+server=$PWD/bin/etcd mixed='' pattern=. fault='' count=1 threads=''
 while [ $# -gt 0 ]; do
   if [ "$1" = --mixed ]; then
     mixed=yes pattern='Exploratory.*3$'
@@ -16,6 +16,7 @@ while [ $# -gt 0 ]; do
   fi
   case $1 in
     --server) server=$(realpath "$2") ;;
+    --client-threads) threads=$2 ;;
     --run) pattern=$2 ;;
     --fault) fault=$2 ;;
     --count) count=$2 ;;
@@ -59,6 +60,12 @@ build_etcd() {
 [ -z "$mixed" ] || [ -x "$SUITE/etcd" ] || (build_etcd)
 run=$(mktemp -d "$HOME_OF_SUITE/run-XXXXXX")
 mkdir "$run/bin"
+# The suite gives its members none of this environment.
+if [ -n "$threads" ]; then
+  printf '#!/bin/sh\nETCD_CLIENT_THREADS=%q exec %q "$@"\n' "$threads" "$server" >"$run/with-threads"
+  server=$run/with-threads
+  chmod +x "$server"
+fi
 if [ -z "$mixed" ]; then
   report_as_3.6 "$server" "$run/bin/etcd"
 else
@@ -78,6 +85,8 @@ one() {
   rate=$(sed -n 's/.*Reporting complete traffic.*"qps": \([0-9]*\).*/\1/p' "$log")
   if grep -q 'no available failpoints' "$log"; then
     result=SKIP why='no such fault here'
+  elif [[ $result = PASS && -n $threads ]] && ! grep -aq 'started client threads' "$log"; then
+    result=FAIL why='no member started client threads'
   elif [ "$result" != PASS ]; then
     why=$(grep -aE '^ +(main_test|validate|traffic|watch|cluster)\.go:[0-9]+: |^ +(Error|Messages): |^\s+rpc error|^panic: ' "$log" |
       grep -av 'agree on a leader' | tr -s ' \t\r\n' ' ' | cut -c1-400 || true)

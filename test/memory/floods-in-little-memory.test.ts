@@ -1,6 +1,6 @@
 // Goal: no method or route lets clients exhaust a member's memory. Method: one member in a small container is flooded, row by
 // row. It must survive, reject with a clear error, keep serving other clients, and release its reservations afterwards.
-// `npm run release-check -- floods` has more rows, and sends ten times as much.
+// `npm run release-check -- floods` has more rows, and sends ten times as much. `floods-threads` runs them with client threads.
 
 import { subscribe, unsubscribe } from 'node:diagnostics_channel'
 import { readdirSync, readFileSync } from 'node:fs'
@@ -33,10 +33,15 @@ import { MemoryGroup, whyNoMemoryGroup } from './support/memory-group.js'
 const FACTOR = Number(process.env.FLOOD_FACTOR ?? 1)
 const IS_LONG = FACTOR > 1
 const MEBIBYTE = 1024 ** 2
+const THREADS = Number(process.env.INTEROP_CLIENT_THREADS ?? 0)
+/** The manual asks for 1 GiB with client threads. */
+const MEBIBYTES = THREADS === 0 ? 128 : 1024
+/** The member's memory budget, as a multiple of the budget with 128 MiB. */
+const SCALE = THREADS === 0 ? 1 : 13
 /** Complete requests for each method and route. */
 const BURST = 32 * FACTOR
 /** Steps within which a row must have exhausted its share, and further steps that the member must survive. */
-const STEPS_MAX = 40
+const STEPS_MAX = 40 * SCALE
 const STEPS_BEYOND = 2 * FACTOR
 const LEASE_KEYS = 2000
 const LEASES = 1100
@@ -66,6 +71,8 @@ class CappedMember {
     await this.#cluster.startAll(['ours'])
     await this.#cluster.healthy()
     this.url = this.#cluster.members[0]?.clientUrl ?? ''
+    const { text } = await httpCall(`${this.url}/metrics`)
+    expect(text).toContain(`\netcd_server_client_threads ${threads}\n`)
     await this.#fill()
   }
 
@@ -181,9 +188,9 @@ function floodRows(member: CappedMember, hasThreads: boolean): () => FloodClient
   return () => client
 }
 
-describeLimited('floods in 128 MiB', () => {
+describeLimited(`floods in ${MEBIBYTES} MiB`, () => {
   const member = new CappedMember()
-  beforeAll(() => member.start(128, 0))
+  beforeAll(() => member.start(MEBIBYTES, THREADS))
   afterAll(() => member.stop())
   const current = floodRows(member, false)
 
@@ -203,7 +210,7 @@ describeLimited('floods in 128 MiB', () => {
     if (IS_LONG) {
       // The member allocates each of these messages in full.
       const start = framed(Buffer.alloc(140_000), 2_000_000)
-      await Promise.all(times(12, (at) => written(client.open(path, at), start)))
+      await Promise.all(times(12 * SCALE, (at) => written(client.open(path, at), start)))
       await expect.poll(() => client.errors).toContain(memoryRejection('requests'))
     }
     await client.sync()

@@ -51,6 +51,12 @@ describeWith(['daemon'], why === undefined ? 'little memory' : `little memory ($
       await cluster.healthy()
       const [member] = cluster.members
       if (member === undefined) throw new Error('no member')
+      if (KIND === 'ours') {
+        const metrics = await (await fetch(`${member.clientUrl}/metrics`)).text()
+        expect(metrics).toContain(
+          `\netcd_server_client_threads ${env.INTEROP_CLIENT_THREADS ?? 0}\n`,
+        )
+      }
       const load = new MixedLoad(member.clientUrl, valueBytes)
       for (let round = 0; round < ROUNDS; round += 1) {
         load.start(round)

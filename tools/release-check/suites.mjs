@@ -17,6 +17,9 @@ const smallMemory = vitest('memory', 'test/memory/small-memory.test.ts')
 const memory = (rounds) => `export MEMORY_CGROUP=required SMALL_MEMORY_ROUNDS=${rounds}
   SMALL_MEMORY_MEBIBYTES=128,256 SMALL_MEMORY_LOAD_MS=20000 ${smallMemory} &&
   SMALL_MEMORY_MEBIBYTES=256 SMALL_MEMORY_VALUE_BYTES=300000 ${smallMemory}`
+const floods = `MEMORY_CGROUP=required FLOOD_FACTOR=10 ${vitest('memory', 'test/memory/floods-in-little-memory.test.ts')}`
+/** Gives client threads to the members that the interop and memory tests start. */
+const THREADS = 'INTEROP_CLIENT_THREADS=2'
 const fuzz = (cases) =>
   `FUZZ_CASES=${cases} INTEROP_LONG=true ${vitest('unit', '--testTimeout=3600000 test/fuzz test/net/grpc/fuzz.test.ts test/member/tenants/tenant-model.test.ts')}`
 /** CI runs only one of these files. */
@@ -41,6 +44,15 @@ const INTEROP_FILES = ['test/interop/', 'test/external/', 'docs/']
 
 const GO_SUITE = ['root', 'go', 'unshare', 'ip', 'curl']
 const ETCD = ['etcd', 'etcdctl', 'etcd-3.5', 'etcd-3.6', 'etcd-3.7']
+const INTEROP_PROGRAMS = [
+  ...ETCD,
+  'etcd-2.3',
+  'go-client',
+  'jetcd-client',
+  'helm',
+  'patroni',
+  'chromium',
+]
 const CGROUP_V2 = '/sys/fs/cgroup/cgroup.subtree_control'
 const MEMORY_CGROUP = ['root', existsSync(CGROUP_V2) ? CGROUP_V2 : '/sys/fs/cgroup/memory']
 const CONTAINERS = ['root', 'podman', 'runc', 'iptables', 'mmdebstrap']
@@ -80,7 +92,29 @@ const STANDARD = [
     minutes: 1,
     files: ['test/memory/floods-'],
     needs: MEMORY_CGROUP,
-    command: `MEMORY_CGROUP=required FLOOD_FACTOR=10 ${vitest('memory', 'test/memory/floods-in-little-memory.test.ts')}`,
+    command: floods,
+  },
+  {
+    name: 'robustness-threads',
+    minutes: 4,
+    files: ['test/external/robustness', ...GO_SUITE_FILES],
+    needs: GO_SUITE,
+    command: 'test/external/robustness.sh --client-threads 2 "$@"',
+  },
+  {
+    name: 'memory-threads',
+    minutes: 4,
+    files: ['test/memory/small-memory.test.ts'],
+    needs: MEMORY_CGROUP,
+    command: `export ${THREADS} MEMORY_CGROUP=required SMALL_MEMORY_MEBIBYTES=1024
+      SMALL_MEMORY_LOAD_MS=60000 ${smallMemory} && SMALL_MEMORY_VALUE_BYTES=300000 ${smallMemory}`,
+  },
+  {
+    name: 'floods-threads',
+    minutes: 8,
+    files: ['test/memory/floods-'],
+    needs: MEMORY_CGROUP,
+    command: `${THREADS} ${floods}`,
   },
   {
     name: 'watches',
@@ -228,8 +262,15 @@ const OPTIONAL = [
     name: 'interop',
     minutes: 90,
     files: INTEROP_FILES,
-    needs: [...ETCD, 'etcd-2.3', 'go-client', 'jetcd-client', 'helm', 'patroni', 'chromium'],
+    needs: INTEROP_PROGRAMS,
     command: `INTEROP_LONG=true INTEROP_CHECK_PERF=true ${vitest('interop')}`,
+  },
+  {
+    name: 'interop-threads',
+    minutes: 60,
+    files: INTEROP_FILES,
+    needs: INTEROP_PROGRAMS,
+    command: `${THREADS} ${vitest('interop')}`,
   },
   {
     name: 'simulation-coverage',

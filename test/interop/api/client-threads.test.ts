@@ -4,9 +4,9 @@
 import { spawnSync } from 'node:child_process'
 import { mkdirSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { afterAll, beforeAll, expect, test } from 'vitest'
+import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest'
 import { Authority, type CertificateFiles } from '../support/certificates.js'
-import { temporaryDirectory } from '../support/cluster.js'
+import { Cluster, temporaryDirectory } from '../support/cluster.js'
 import { etcdctl, TIMEOUT_FLAGS } from '../support/etcdctl.js'
 import { MANY_PROCESSORS, MemberProcess } from '../support/member-process.js'
 import { freePort } from '../support/ports.js'
@@ -111,6 +111,23 @@ describeWith(['daemon', 'etcdctl', 'h2load'], 'a member with client threads', ()
     const usual = threadsOf(memberOf('http default'))
     expect(threadsOf(memberOf('http 2'))).toBeGreaterThanOrEqual(usual + 2)
     expect(threadsOf(memberOf('http -1'))).toBeGreaterThan(usual)
+  })
+
+  test('reports the threads that run, and those that could', () => {
+    const page = curl(memberOf('http default'), '/metrics')
+    expect(page).toMatch(/^etcd_server_client_threads 0$/m)
+    expect(page).toMatch(/^etcd_server_client_threads_automatic [1-4]$/m)
+    expect(curl(memberOf('http 2'), '/metrics')).toMatch(/^etcd_server_client_threads 2$/m)
+  })
+
+  test('other tests get the threads of INTEROP_CLIENT_THREADS', async () => {
+    const cluster = new Cluster({ name: 'inherited-threads' })
+    onTestFinished(() => cluster.destroy())
+    await cluster.startAll(['ours'])
+    await cluster.healthy()
+    const count = process.env.INTEROP_CLIENT_THREADS ?? 0
+    for (const member of cluster.members)
+      expect(curl(member, '/metrics')).toContain(`\netcd_server_client_threads ${count}\n`)
   })
 
   test.each(SCHEMES)('serves and counts the calls of many connections over %s', (scheme) => {

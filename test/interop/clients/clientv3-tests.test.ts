@@ -11,7 +11,7 @@ import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { reportOmitted } from '../../support/omitted.js'
-import { OURS, ROOT } from '../support/member-process.js'
+import { OURS, ROOT, threadsEnvironment } from '../support/member-process.js'
 import { describeWith, placeOf } from '../support/requirements.js'
 
 const isLong = process.env.INTEROP_LONG === 'true'
@@ -37,7 +37,7 @@ function run(folder: string, names: readonly string[]): Promise<string> {
   const cwd = join(placeOf('clientv3-tests'), folder)
   const args = ['-test.v', '-test.timeout=20m', `-test.run=^(${names.join('|')})$`]
   const program = process.env.CLIENTV3_PROGRAM ?? OURS.join(' ')
-  const env = { ...process.env, ETCD_PROGRAM: program }
+  const env = { ...process.env, ...threadsEnvironment, ETCD_PROGRAM: program }
   const options = { cwd, env, encoding: 'utf8', timeout: TIMEOUT_MS, maxBuffer: 1 << 28 } as const
   return new Promise((resolve) => {
     execFile(join(cwd, 'run'), args, options, (_error, stdout, stderr) => resolve(stdout + stderr))

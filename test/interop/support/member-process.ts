@@ -28,7 +28,7 @@ export const MANY_PROCESSORS = {
 
 /** INTEROP_CLIENT_THREADS=2 gives our members that many client threads. Other programs ignore it. */
 const THREADS = process.env.INTEROP_CLIENT_THREADS
-const threadsEnvironment = THREADS === undefined ? {} : { ETCD_CLIENT_THREADS: THREADS }
+export const threadsEnvironment = THREADS === undefined ? {} : { ETCD_CLIENT_THREADS: THREADS }
 
 /** The path of a program on PATH; '' if it is not found. */
 export function onPath(name: string): string {
@@ -129,12 +129,14 @@ export function spawnLogged(
   const [program = '', ...args] = command
   mkdirSync(dirname(options.log), { recursive: true })
   const output = openSync(options.log, 'a')
+  // A flag conflicts with its variable.
+  const hasThreadsFlag = args.some((word) => word.startsWith('--client-threads'))
   const child = spawn(program, args, {
     cwd: options.cwd,
     env: {
       PATH: process.env.PATH ?? '',
       HOME: options.cwd,
-      ...threadsEnvironment,
+      ...(hasThreadsFlag ? {} : threadsEnvironment),
       ...options.environment,
     },
     detached: options.isGroup === true,
