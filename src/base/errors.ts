@@ -139,8 +139,11 @@ export const errors = {
   DEADLINE_EXCEEDED: transient('etcdserver: context deadline exceeded', 4),
   /** A leader-only lease operation reached a member that is not, or no longer, the leader. */
   NOT_PRIMARY_LESSOR: transient('not a primary lessor', 2),
-  /** Not an etcd error. The key-values for a large response could not be read after the write. */
-  RESPONSE_LOST: permanent('etcdserver: the request was applied, but its response was lost', 13),
+  /**
+   * Not an etcd error. The key-values for a large response could not be read after the write. The
+   * status is not INTERNAL, after which npm's `etcd3` repeats any request.
+   */
+  RESPONSE_LOST: permanent('etcdserver: the request was applied, but its response was lost', 15),
   /** The backend, the disk or a peer failed in a way for which etcd has no message. */
   INTERNAL: permanent('etcdserver: internal error', 13),
 } as const satisfies Record<string, ErrorDefinition>

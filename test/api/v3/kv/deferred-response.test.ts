@@ -22,6 +22,8 @@ const PUT = called('KV/Put', rpc.PutRequest, rpc.PutResponse)
 const RANGE = called('KV/Range', rpc.RangeRequest, rpc.RangeResponse)
 const DELETE = called('KV/DeleteRange', rpc.DeleteRangeRequest, rpc.DeleteRangeResponse)
 const COMPACT = called('KV/Compact', rpc.CompactionRequest, rpc.CompactionResponse)
+/** A status that no client retries. npm's `etcd3` repeats a write after most others. */
+const DATA_LOSS = 15
 const ALL = { key: bytes('k'), rangeEnd: bytes('l') }
 const KEYS = 30
 const keyOf = (at: number): string => `k${10 + at}`
@@ -184,7 +186,7 @@ test('a write whose response does not fit fails with an error that says it was a
   await expect(
     channel.unary(TXN, { success: [rangeOp(), putOp('a'), sorted] }),
   ).rejects.toMatchObject({
-    status: STATUS.INTERNAL,
+    status: DATA_LOSS,
     message: expect.stringMatching(/was applied.*\(revision 32\): the response does not fit/),
   })
   expect(member.store.countNow('a', '')).toBe(1)
@@ -205,13 +207,14 @@ test.each([
     'write transaction',
     TXN.path,
     rpc.TxnRequest.encode({ success: [putOp('a'), rangeOp()] }),
-    STATUS.INTERNAL,
+    DATA_LOSS,
   ],
 ])('a compaction waits 30 s for a %s that shows no progress', async (_, path, request, status) => {
   const { member, advance } = gateway.local
   const chunks = await openChunks(path, request)
   const checks = vi.spyOn(member.store, 'revokeHolds')
   await compactAll()
+  await worksUntil('the hash of the compaction', () => member.store.compactionHashes().length > 0)
   for (let seconds = 0; seconds < 30; seconds++) {
     await worksUntil('the next check', () => checks.mock.calls.length > seconds)
     expect(member.store.openReadCount).toBe(1)
