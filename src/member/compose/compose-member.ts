@@ -128,7 +128,7 @@ export async function composeMember<Network extends PeerNetwork>(
       onReceived()
     },
     installState: (snapshot, done) => {
-      replaceEngine(engines, current().backend, snapshot.metadata.index)
+      replaceEngine(engines, current().backend, snapshot.metadata.index, scheduler)
         .then((fresh) => restore(fresh, snapshot))
         .then(
           (restored) => done(undefined, restored),

@@ -3,6 +3,7 @@ import { failpointText, passFailpoint } from '../../base/fault-injection/failpoi
 import { humanSize } from '../../base/format/human-size.js'
 import type { LogIndex } from '../../base/ids.js'
 import { isNoSpace, noSpaceError } from '../../base/no-space.js'
+import type { Scheduler } from '../../ports/clock.js'
 import type { KeyValueEngine, KeyValueEngines } from '../../ports/key-value-engine.js'
 import type { Backend } from '../../store/backend/backend.js'
 import { INSTALLING, stagedName } from '../../store/backend/engine-names.js'
@@ -42,13 +43,21 @@ export async function openLive(
   return migratedEngine(engines, engine, options)
 }
 
+/**
+ * How long the installation of a snapshot waits for lists that read their rest into memory, ms. The
+ * member serves no reads meanwhile.
+ */
+export const READ_AHEAD_MS_MAX = 500
+
 /** Replaces the live engine with the staged content of a received snapshot. */
 export async function replaceEngine(
   engines: KeyValueEngines,
   live: Backend,
   snapshot: LogIndex,
+  scheduler: Pick<Scheduler, 'later'>,
 ): Promise<KeyValueEngine> {
-  await promisedVoid((done) => live.close(done))
+  const cancelDeadline = scheduler.later(READ_AHEAD_MS_MAX, () => live.rows.revokeOpenHolds())
+  await promisedVoid((done) => live.close(done)).finally(cancelDeadline)
   // An earlier release may have staged this snapshot.
   return migratedEngine(engines, await installStaged(engines, snapshot), {})
 }

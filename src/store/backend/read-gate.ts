@@ -65,6 +65,11 @@ export class ReadGate {
     for (const [hold, tryFinish] of this.#holds) if (this.#hasFailed || !tryFinish()) hold.release()
   }
 
+  /** Ends all holds. Their readers fail at their next read. */
+  revokeHolds(): void {
+    for (const hold of this.#holds.keys()) hold.release()
+  }
+
   /**
    * Runs the task once no read is in flight, in a later event-loop iteration: the callback of the
    * last read may still fetch single rows.

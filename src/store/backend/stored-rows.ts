@@ -152,6 +152,11 @@ export class StoredRows implements RowStore {
     return this.#options.reads.hold(tryFinish)
   }
 
+  /** Stops waiting for the readers that hold a closing backend open. */
+  revokeOpenHolds(): void {
+    this.#options.reads.revokeHolds()
+  }
+
   appendRow(main: number, sub: number, isTombstone: boolean, value: NewValue): void {
     const bytes = recordBytes(isTombstone, value.length)
     const changes = this.#writer.changes

@@ -1,6 +1,7 @@
 import { bytesFromLatin1 } from '../../../src/base/bytes/latin1.js'
 import { errors } from '../../../src/base/errors.js'
 import { revision } from '../../../src/base/ids.js'
+import { READ_AHEAD_MS_MAX } from '../../../src/member/compose/engine-lifecycle.js'
 import type { Member } from '../../../src/member/member.js'
 import { STATUS } from '../../../src/net/grpc/status.js'
 import * as rpc from '../../../src/wire/rpc.js'
@@ -29,6 +30,7 @@ interface List {
   readonly ranges: readonly rpc.RangeRequest[]
   /** The newest revision that any member had applied when the call began. */
   readonly applied: number
+  readonly startedUs: number
 }
 
 export interface ListContext {
@@ -95,6 +97,7 @@ export class ListClient {
     if (served === undefined) throw new Error(`the KV service has ${method}`)
     this.#callCount++
     const offDeath = node.onDeath(() => this.#callCount--)
+    const startedUs = world.nowUs
     const call = new SlowCall({
       node,
       method: served,
@@ -104,7 +107,7 @@ export class ListClient {
       done: (result) => {
         offDeath()
         this.#callCount--
-        const problem = this.#judge({ node, method, ranges, applied }, result)
+        const problem = this.#judge({ node, method, ranges, applied, startedUs }, result)
         if (problem !== undefined)
           world.fail('range', `${method} at member ${node.place} ${problem}`)
       },
@@ -150,7 +153,8 @@ export class ListClient {
       if (isChunked && isCompacted) world.mark('chunked-read-compacted')
       if (isChunked && isStopped) world.mark('chunked-read-stopped')
       const fitsMemory = method === 'Range' && options.responseBytesMax === 0
-      if (fitsMemory && isChunked && (isCompacted || isStopped))
+      const mayBeLate = world.nowUs - list.startedUs >= READ_AHEAD_MS_MAX * 1000
+      if (fitsMemory && isChunked && (isCompacted || (isStopped && !mayBeLate)))
         return `had begun and fits into memory, but failed: ${failure.message}`
       if (isCompacted && model.compacted < 1) return 'failed with COMPACTED before any compaction'
       return failure.status === STATUS.INTERNAL ? `failed: ${failure.message}` : undefined

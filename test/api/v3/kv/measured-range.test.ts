@@ -4,7 +4,14 @@ import { expect, test, vi } from 'vitest'
 import { ResponseMemoryBudget } from '../../../../src/api/v3/kv/response-memory-budget.js'
 import { type Part, unpooled } from '../../../../src/base/bytes/buffer-pool.js'
 import { errors } from '../../../../src/base/errors.js'
+import { logIndex } from '../../../../src/base/ids.js'
+import {
+  READ_AHEAD_MS_MAX,
+  replaceEngine,
+} from '../../../../src/member/compose/engine-lifecycle.js'
 import type { ChunkedResponse, RpcFailure } from '../../../../src/ports/rpc.js'
+import { stagedName } from '../../../../src/store/backend/engine-names.js'
+import { buildEngine } from '../../../../src/store/backend/open-engine.js'
 import { RangeRequest, RangeResponse } from '../../../../src/wire/rpc.js'
 import { closed, flushed } from '../../../store/backend/store-fixture.js'
 import { worksUntil } from '../local-member.js'
@@ -114,6 +121,20 @@ test('a list that is cancelled while it reads ahead releases the backend and its
   list.close()
   await closing
   expect([listed.budget.isIdle, listed.failures]).toEqual([true, []])
+})
+
+test('a snapshot waits for a list that reads ahead only until its deadline', async () => {
+  const listed = await filled()
+  const { engines, opened } = listed
+  await buildEngine(engines, stagedName(logIndex(7)), async () => undefined)
+  const list = await pausedList(listed)
+  const later = vi.fn((_delayMs: number, _work: () => void) => () => undefined)
+  const replaced = replaceEngine(engines, opened.backend, logIndex(7), { later })
+  const [delayMs, onDeadline] = later.mock.calls[0] ?? []
+  onDeadline?.()
+  await replaced
+  expect([delayMs, await list.rest()]).toEqual([READ_AHEAD_MS_MAX, errors.STOPPED.message])
+  expect([listed.budget.available(1e9), listed.failures]).toEqual([BUDGET_BYTES, []])
 })
 
 test('on a slow disk, rows are read off the main thread, also during a compaction', async () => {
