@@ -1,3 +1,4 @@
+import { POOLED_CHUNKS_MAX } from '../../../base/bytes/buffer-pool.js'
 import { threshold } from '../../../base/fault-injection/buggify.js'
 import { MemoryBudget } from '../../../base/scheduling/memory-budget.js'
 import { eventLoopScheduler } from '../../../platform/system.js'
@@ -16,7 +17,7 @@ export const SMALL_RESPONSE_BYTES = 64 * 1024
 const SHORTAGE_FACTOR = 2
 /** Bounds on the number of chunks being read. A chunk may be one value of the maximum size. */
 const CHUNK_SLOTS_MIN = 4
-const CHUNK_SLOTS_MAX = 32
+const CHUNK_SLOTS_MAX = POOLED_CHUNKS_MAX
 const BYTES_PER_CHUNK_SLOT = 1024 * 1024
 /** A response that is being sent holds a full send queue and one chunk at most. */
 const BYTES_PER_SEND_SLOT = 512 * 1024
@@ -33,14 +34,27 @@ interface ResponseTiming {
 
 /**
  * The share of the member's memory budget in which the large responses of all clients are buffered.
- * A response that exceeds it is not rejected: it is read while it is sent.
+ * A response that exceeds it is not rejected: it is read while it is sent. Three kinds of slots
+ * bound the memory that such responses use outside this share.
  */
 export class ResponseMemoryBudget {
   readonly bytesMax: number
   readonly scheduler: ResponseScheduler
+  /**
+   * Bound the chunks that have been read from the MVCC store and not yet passed on. A slot covers
+   * one read, and is never held while waiting for a client, so waiting for one cannot fail.
+   */
   readonly chunkSlots: ChunkSlots
+  /**
+   * Bound the send queues that slow clients fill. A chunked message or a RangeStream holds one from
+   * its first chunk to its end. Waiting responses fail if no holder makes progress.
+   */
   readonly sendSlots: SendSlots
-  /** See `ValueSlot`. */
+  /**
+   * Bound the queued RangeStream chunks that are one value, larger than a send slot covers. A
+   * stream takes a slot before each read, and keeps it only while such a value is queued and output
+   * is scarce. If no holder makes progress, waiting streams continue without one; see `ValueSlot`.
+   */
   readonly valueSlots: SendSlots
   readonly #memory: MemoryBudget
   #bytes = 0
