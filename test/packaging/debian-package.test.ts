@@ -11,7 +11,7 @@ const ROOT = resolve(import.meta.dirname, '..', '..')
 const SUPPORT = join(import.meta.dirname, 'support')
 const canRun =
   process.getuid?.() === 0 && existsSync(onPath('systemd-nspawn')) && existsSync('/usr/bin/etcd')
-const BOOT_SECONDS_MAX = 170
+const BOOT_SECONDS_MAX = 240
 
 describe.skipIf(!canRun)('the Debian package', () => {
   let directory = ''
@@ -50,6 +50,9 @@ describe.skipIf(!canRun)('the Debian package', () => {
     ['who may report', 'main'],
     ['found by pidof', 'yes'],
     ['after a crash', 'hello'],
+    ['upgraded on a mount, not enabled', 'active, restarted, directory, hello'],
+    ['upgraded on a mount, with policy-rc.d', 'active, untouched, directory, hello'],
+    ['moved, not enabled and with policy-rc.d', 'active, restarted, symbolic link, hello'],
     ['after the purge of etcd-server', 'enabled, # of the administrator, hello'],
     ['after a stop', 'success, 0 left'],
     ['with other folders', 'active, member'],

@@ -27,6 +27,28 @@ sleep 1
 until_done is_active
 report 'after a crash' "$([ "$(main_pid)" != "$before" ] && value)"
 
+# Runs the scripts of an upgrade, and prints what became of the member and of /var/lib/etcd.
+upgrade() {
+  local before process=restarted
+  before=$(main_pid)
+  dpkg-reconfigure etcd-server-node >/dev/null 2>&1
+  [ "$(main_pid)" != "$before" ] || process=untouched
+  echo "$(systemctl is-active etcd), $process, $(stat -c %F /var/lib/etcd), $(value)"
+}
+systemctl disable --now etcd 2>/dev/null
+rm /var/lib/etcd
+mv /var/lib/etcd-server-node/etcd /var/lib/etcd
+ln -s /var/lib/etcd /var/lib/etcd-server-node/etcd
+mount --bind /var/lib/etcd /var/lib/etcd
+systemctl start etcd
+report 'upgraded on a mount, not enabled' "$(upgrade)"
+printf '#!/bin/sh\nexit 101\n' | install /dev/stdin /usr/sbin/policy-rc.d
+report 'upgraded on a mount, with policy-rc.d' "$(upgrade)"
+umount --lazy /var/lib/etcd
+report 'moved, not enabled and with policy-rc.d' "$(upgrade)"
+rm /usr/sbin/policy-rc.d
+systemctl enable etcd 2>/dev/null
+
 apt-get purge -y etcd-server >/srv/purge.log 2>&1 || tail -n 5 /srv/purge.log
 systemctl restart etcd
 report 'after the purge of etcd-server' "$(systemctl is-enabled etcd), $(tail -n 1 /etc/default/etcd), $(value)"
