@@ -16,6 +16,6 @@ export async function openTarget(
   dataDisk?: DataDisk,
 ): Promise<BackupTarget> {
   if (!isObjectStore(location)) return new DirectoryTarget(location, member, dataDisk)
-  const { openS3Target } = await import('./s3-target.js')
+  const { openS3Target } = await import('./s3/s3-target.js')
   return openS3Target(location, member)
 }

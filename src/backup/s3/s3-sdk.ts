@@ -1,7 +1,7 @@
 import type { IncomingMessage } from 'node:http'
 import { createRequire } from 'node:module'
 import { dirname, join } from 'node:path'
-import { goDuration } from '../base/format/go-duration.js'
+import { goDuration } from '../../base/format/go-duration.js'
 
 /**
  * The part of `@aws-sdk/client-s3` that backups use. The package is large and rarely needed, so it
