@@ -19,6 +19,7 @@ export async function migrateV2(argv: readonly string[]): Promise<void> {
   try {
     const options = parseMigrateOptions(argv)
     await migrate(options)
+    process.exitCode = 0
   } catch (thrown) {
     const isUsage = thrown instanceof UsageExit
     const text = isError(thrown) ? thrown.message : String(thrown)
