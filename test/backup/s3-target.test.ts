@@ -1,7 +1,7 @@
 // Goal: backups round-trip through S3 in bounded memory, and a corrupt upload is not accepted.
 // Method: a small S3 server on loopback, with credentials set by the test, so that no other
 // credential provider is queried.
-import { once } from 'node:events'
+import { on, once } from 'node:events'
 import { mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
 import {
   createServer as createHttpServer,
@@ -11,7 +11,7 @@ import {
 import { type AddressInfo, createServer, Socket } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { text } from 'node:stream/consumers'
+import { buffer } from 'node:stream/consumers'
 import S3rver from 's3rver'
 import { afterAll, beforeAll, expect, onTestFinished, test, vi } from 'vitest'
 import { verifiedContent, withChecksum } from '../../src/backup/checksum.js'
@@ -21,6 +21,7 @@ import { openTarget } from '../../src/backup/open-target.js'
 import { writeRestoreMarker } from '../../src/backup/restore-marker.js'
 import { parseS3Location } from '../../src/backup/s3/s3-location.js'
 import { loadS3Sdk } from '../../src/backup/s3/s3-sdk.js'
+import { STALL_TIMEOUT_MS } from '../../src/backup/s3/s3-timeout.js'
 import { openDatabase } from '../../src/cmd/etcdutl/backend/open-backend.js'
 import { statusOf } from '../../src/cmd/etcdutl/backend/status.js'
 import { runUtl } from '../../src/cmd/etcdutl/etcdutl-main.js'
@@ -283,34 +284,168 @@ test('an interrupted download resumes, or fails with advice', async () => {
   mock.close()
 })
 
-test('a stalled download or listing times out even if the SDK does not limit it', async () => {
-  // Old versions of the SDK apply their timeout only until the headers have arrived.
+/** Fakes the timers of the target, and opens it on a server that the test drives by hand. */
+async function withFakeTimers() {
+  const server = createHttpServer()
+  const requests = on(server, 'request')
+  await once(server.listen(0, '127.0.0.1'), 'listening')
+  const { port } = server.address() as AddressInfo
+  // Old versions of the SDK ignore a broken response body and an abort. This client ignores every
+  // failure, and has no timeouts.
   const sdk = loadS3Sdk()
   const { S3Client } = sdk
-  class WithoutTimeout extends S3Client {
+  class DeafClient extends S3Client {
     constructor(settings: Readonly<Record<string, unknown>>) {
-      super({ ...settings, requestHandler: {} })
+      super({ ...settings, requestHandler: {}, maxAttempts: 1 })
+      const send = this.send.bind(this)
+      this.send = (command, options) =>
+        new Promise((resolve) => void send(command, options).then(resolve, () => undefined))
     }
   }
-  Object.assign(sdk, { S3Client: WithoutTimeout })
-  onTestFinished(() => void Object.assign(sdk, { S3Client }))
-  let isStalled = false
-  const { setTimeout } = Socket.prototype
-  const spy = vi.spyOn(Socket.prototype, 'setTimeout')
-  onTestFinished(() => spy.mockRestore())
-  spy.mockImplementation(function (this: Socket, ms, callback) {
-    return setTimeout.call(this, isStalled && ms === 30_000 ? 50 : ms, callback)
+  Object.assign(sdk, { S3Client: DeafClient })
+  const target = await openTarget(`s3://saved/x?endpoint=http://127.0.0.1:${port}&region=auto`)
+  vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] })
+  onTestFinished(() => {
+    vi.useRealTimers()
+    Object.assign(sdk, { S3Client })
+    target.close()
+    server.closeAllConnections()
+    server.close()
   })
+  const next = async () => (await requests.next()).value as [IncomingMessage, ServerResponse]
+  return { target, next }
+}
+
+/** Lets the client handle the data that has arrived. */
+async function deliver(): Promise<void> {
+  for (let count = 0; count < 10; count += 1) await new Promise(setImmediate)
+}
+
+async function advance(ms: number): Promise<void> {
+  await deliver()
+  vi.advanceTimersByTime(ms)
+}
+
+const beginListing = (response: ServerResponse) => response.write('<ListBucketResult>')
+
+test.each<[string, (response: ServerResponse) => void]>([
+  ['never begins', () => undefined],
+  ['stalls', beginListing],
+  ['breaks off', (response) => response.write('<ListBucketResult>', () => response.destroy())],
+])('a response that %s ends by the timer, whatever the SDK does', async (_name, respond) => {
+  const { target, next } = await withFakeTimers()
+  const listed = expect(target.list()).rejects.toThrow('the S3 request made no progress for 1m10s')
+  const [, response] = await next()
+  const closed = once(response, 'close')
+  respond(response)
+  await advance(STALL_TIMEOUT_MS)
+  await Promise.all([listed, closed])
+})
+
+test('an abort ends a stalled request at once, whatever the SDK does', async () => {
+  const { target, next } = await withFakeTimers()
+  const shutdown = new AbortController()
+  const listed = expect(target.list(shutdown.signal)).rejects.toThrow('aborted')
+  beginListing((await next())[1])
+  await deliver()
+  shutdown.abort()
+  await listed
+})
+
+test('a slow listing does not time out', async () => {
+  const { target, next } = await withFakeTimers()
+  const connect = vi.spyOn(Socket.prototype, 'connect')
+  onTestFinished(() => connect.mockRestore())
+  const listed = target.list()
+  const [{ socket }, response] = await next()
+  const client = connect.mock.contexts.at(-1) as Socket
+  for (const chunk of ['<ListBucketResult>', '<Contents>', '<Key>x/etcd-a</Key>', '</Contents>']) {
+    response.write(chunk)
+    do await deliver()
+    while (client.bytesRead < socket.bytesWritten)
+    await advance(STALL_TIMEOUT_MS - 1)
+  }
+  response.end('</ListBucketResult>')
+  const [, markers] = await next()
+  markers.end('<ListBucketResult></ListBucketResult>')
+  expect(await listed).toEqual(['etcd-a'])
+})
+
+test('a slow download or reader does not time out, and a stalled download resumes', async () => {
+  const { target, next } = await withFakeTimers()
+  const chunks = target.read('etcd-a')[Symbol.asyncIterator]()
+  let chunk = chunks.next()
+  const [, response] = await next()
+  response.writeHead(200, { 'content-length': 4 })
+  for (const letter of 'abc') {
+    await advance(STALL_TIMEOUT_MS - 1)
+    response.write(letter)
+    expect(String((await chunk).value)).toBe(letter)
+    await advance(2 * STALL_TIMEOUT_MS)
+    chunk = chunks.next()
+  }
+  await advance(STALL_TIMEOUT_MS)
+  const [{ headers }, resumed] = await next()
+  resumed.writeHead(206).end('d')
+  expect([headers.range, String((await chunk).value)]).toEqual(['bytes=3-', 'd'])
+})
+
+test('a slow upload does not time out', async () => {
+  const { target, next } = await withFakeTimers()
+  const written = target.write('etcd-a', withChecksum(megabytes(7)), signal)
+  const [request, response] = await next()
+  // The file exceeds the socket buffers, so reading it lets the client make progress.
+  await advance(STALL_TIMEOUT_MS - 1)
+  const content = await buffer(request)
+  await advance(STALL_TIMEOUT_MS - 1)
+  response.end()
+  const [, readBack] = await next()
+  readBack.end(content)
+  expect(await written).toBe(7 * MIB + 32)
+})
+
+test('an upload is sent again after a server error', async () => {
+  let puts = 0
   const mock = await mockServer((request, response) => {
-    isStalled = request.headers.range === undefined
-    if (isStalled) response.writeHead(200, { 'content-length': 4 }).write('ab')
-    else response.writeHead(206).end('cd')
+    if (request.method === 'PUT') puts += 1
+    response.writeHead(request.method === 'PUT' && puts === 1 ? 500 : 200).end()
   })
   onTestFinished(mock.close)
   const target = await openTarget(`s3://saved/x?endpoint=${mock.endpoint}&region=auto`)
   onTestFinished(() => target.close())
-  expect(await text(target.read('etcd-a'))).toBe('abcd')
-  await expect(target.list()).rejects.toThrow('the S3 server sent no data for 30s')
+  await expect(target.write('etcd-a', withChecksum(megabytes(1)), signal)).rejects.toThrow(
+    'differs',
+  )
+  const sent = mock.asked.filter(({ method }) => method === 'PUT').map(({ bytes }) => bytes)
+  expect(sent).toEqual([MIB + 32, MIB + 32])
+})
+
+test.each([
+  ['ab1', ['own']],
+  [undefined, []],
+])('of all unfinished uploads in a bucket, the member %s aborts %j', async (member, expected) => {
+  const keys = {
+    own: `x/${storeName('ab1', 0)}`,
+    otherMember: `x/${storeName('ab12', 0)}`,
+    otherPrefix: `y/${storeName('ab1', 0)}`,
+    otherProgram: 'x/etcd-ab1-notes.tar',
+  }
+  const uploads = Object.entries(keys).map(
+    ([id, key]) => `<Upload><Key>${key}</Key><UploadId>${id}</UploadId></Upload>`,
+  )
+  const mock = await mockServer(({ url = '' }, response) => {
+    // As MinIO does, list nothing for a prefix.
+    const listed = url.includes('prefix=') ? '' : uploads.join('')
+    const result = `<ListMultipartUploadsResult>${listed}</ListMultipartUploadsResult>`
+    response.end(url.includes('uploads') ? result : '')
+  })
+  onTestFinished(mock.close)
+  const target = await openTarget(`s3://saved/x?endpoint=${mock.endpoint}&region=auto`, member)
+  onTestFinished(() => target.close())
+  await expect(target.write('etcd-a', withChecksum(megabytes(0)), signal)).rejects.toThrow(
+    'differs',
+  )
+  expect(mock.asked.flatMap(({ url }) => /uploadId=(\w+)/.exec(url)?.[1] ?? [])).toEqual(expected)
 })
 
 test("the SDK is found among npm's global packages", () => {

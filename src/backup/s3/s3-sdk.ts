@@ -1,7 +1,6 @@
 import type { IncomingMessage } from 'node:http'
 import { createRequire } from 'node:module'
 import { dirname, join } from 'node:path'
-import { goDuration } from '../../base/format/go-duration.js'
 
 /**
  * The part of `@aws-sdk/client-s3` that backups use. The package is large and rarely needed, so it
@@ -9,8 +8,14 @@ import { goDuration } from '../../base/format/go-duration.js'
  */
 
 /** A request, typed by its response. */
-interface S3Command<Response> {
+export interface S3Command<Response> {
   readonly response?: Response
+  readonly middlewareStack: {
+    add(
+      middleware: (next: HttpHandler) => HttpHandler,
+      position: { readonly step: 'deserialize'; readonly priority: 'low' },
+    ): void
+  }
 }
 
 /** Creates a request from parameters that are named as in the S3 API. */
@@ -19,22 +24,16 @@ type Request<Response = unknown> = new (
 ) => S3Command<Response>
 
 /** Sends one HTTP request, and resolves when the headers of its response have arrived. */
-type HttpHandler = (
-  request: unknown,
-) => Promise<{ readonly response: { readonly body: IncomingMessage } }>
+type HttpHandler = (call: {
+  readonly request: { readonly body: unknown }
+}) => Promise<{ readonly response: { readonly body: IncomingMessage } }>
 
 export interface S3Client {
   send<Response>(
     command: S3Command<Response>,
-    options?: { readonly abortSignal?: AbortSignal },
+    options: { readonly abortSignal: AbortSignal },
   ): Promise<Response>
   destroy(): void
-  readonly middlewareStack: {
-    add(
-      middleware: (next: HttpHandler) => HttpHandler,
-      position: { readonly step: 'deserialize'; readonly priority: 'low' },
-    ): void
-  }
   readonly config?: {
     /** Rejects if AWS's settings name no region. */
     readonly region?: () => Promise<string>
@@ -59,7 +58,7 @@ export interface S3Sdk {
   readonly CompleteMultipartUploadCommand: Request
   readonly CreateMultipartUploadCommand: Request<{ readonly UploadId?: string }>
   readonly DeleteObjectCommand: Request
-  readonly GetObjectCommand: Request<{ readonly Body?: AsyncIterable<Uint8Array> }>
+  readonly GetObjectCommand: Request<{ readonly Body?: IncomingMessage }>
   readonly ListMultipartUploadsCommand: Request<UploadPage>
   readonly ListObjectsV2Command: Request<ObjectPage>
   readonly PutObjectCommand: Request
@@ -87,25 +86,4 @@ export function loadS3Sdk(
         '--global in the project that has etcd-server installed',
     )
   }
-}
-
-/**
- * Fails every response of `client` whose body receives no data for `timeoutMs`. Old versions of the
- * SDK, such as 3.700.0, drop their own socket timeout when the headers arrive.
- */
-export function timeOutResponseBodies(client: S3Client, timeoutMs: number): void {
-  client.middlewareStack.add(
-    (next) => async (request) => {
-      const result = await next(request)
-      const { body } = result.response
-      body.setTimeout(timeoutMs, () => {
-        // A complete body only waits for its reader.
-        if (body.complete) return
-        body.destroy(new Error(`the S3 server sent no data for ${goDuration(timeoutMs)}`))
-      })
-      return result
-    },
-    // The innermost position, which sees the response before the SDK reads or wraps its body.
-    { step: 'deserialize', priority: 'low' },
-  )
 }

@@ -6,7 +6,8 @@ import type { BackupTarget, NameFilter } from '../backup-target.js'
 import { parseBackupName } from '../file-names.js'
 import { ReadBack } from '../read-back.js'
 import { parseS3Location, type S3Location } from './s3-location.js'
-import { loadS3Sdk, type S3Client, type S3Sdk, timeOutResponseBodies } from './s3-sdk.js'
+import { loadS3Sdk, type S3Client, type S3Sdk } from './s3-sdk.js'
+import { receiveBody, sendCommand } from './s3-timeout.js'
 
 /** Size of one part of a multipart upload, which is buffered in memory. S3 allows 10,000 parts. */
 const PART_BYTES = 8 * 1024 * 1024
@@ -39,14 +40,13 @@ export async function openS3Target(location: string, member?: string): Promise<B
     // Many servers support only MD5, and each file carries its own SHA-256.
     requestChecksumCalculation: 'WHEN_REQUIRED',
     responseChecksumValidation: 'WHEN_REQUIRED',
-    // Without timeouts, an unresponsive server would block the request, and shutdown, forever.
+    // The SDK retries after these timeouts, and applies them to its requests for credentials too.
     requestHandler: {
       connectionTimeout: CONNECT_TIMEOUT_MS,
       socketTimeout: SOCKET_TIMEOUT_MS,
       httpsAgent: createS3Agent(),
     },
   })
-  timeOutResponseBodies(client, SOCKET_TIMEOUT_MS)
   return new S3Target({ sdk, client, location: parsed, member })
 }
 
@@ -122,13 +122,14 @@ class S3Target implements BackupTarget {
     const { sdk, client, location, member } = this.#parts
     let ContinuationToken: string | undefined
     do {
-      const page = await client.send(
+      const page = await sendCommand(
+        client,
         new sdk.ListObjectsV2Command({
           Bucket: location.bucket,
           Prefix: location.prefix + prefix,
           ...(ContinuationToken !== undefined && { ContinuationToken }),
         }),
-        { ...(signal && { abortSignal: signal }) },
+        signal,
       )
       for (const { Key = '', Size = 0 } of page.Contents ?? []) {
         const name = Key.slice(location.prefix.length)
@@ -215,14 +216,14 @@ class S3Target implements BackupTarget {
   ): Promise<AsyncIterable<Uint8Array>> {
     const { sdk, client } = this.#parts
     const command = new sdk.GetObjectCommand({ ...this.#at(name), ...(Range && { Range }) })
-    const { Body } = await client.send(command, { ...(signal && { abortSignal: signal }) })
+    const { Body } = await sendCommand(client, command, signal)
     if (Body === undefined) throw new Error(`${this.displayName}${name} has no content`)
-    return Body
+    return receiveBody(Body, signal)
   }
 
   async remove(name: string): Promise<void> {
     const { sdk, client } = this.#parts
-    await client.send(new sdk.DeleteObjectCommand(this.#at(name)))
+    await sendCommand(client, new sdk.DeleteObjectCommand(this.#at(name)))
   }
 
   close(): void {
@@ -235,24 +236,21 @@ class S3Target implements BackupTarget {
   }
 
   /** Uploads a small file in one request, and a larger one in parts, buffering one at a time. */
-  async #upload(
-    name: string,
-    blocks: AsyncIterable<Buffer>,
-    abortSignal: AbortSignal,
-  ): Promise<void> {
+  async #upload(name: string, blocks: AsyncIterable<Buffer>, signal: AbortSignal): Promise<void> {
     const { sdk, client } = this.#parts
     const at = this.#at(name)
     let uploadId: string | undefined
     const etags: { readonly ETag: string | undefined; readonly PartNumber: number }[] = []
     const sendPart = async (Body: Buffer): Promise<void> => {
       if (uploadId === undefined) {
-        const begun = await client.send(new sdk.CreateMultipartUploadCommand(at), { abortSignal })
+        const begun = await sendCommand(client, new sdk.CreateMultipartUploadCommand(at), signal)
         uploadId = begun.UploadId
       }
       const PartNumber = etags.length + 1
-      const { ETag } = await client.send(
+      const { ETag } = await sendCommand(
+        client,
         new sdk.UploadPartCommand({ ...at, ...withMd5(Body), PartNumber, UploadId: uploadId }),
-        { abortSignal },
+        signal,
       )
       etags.push({ ETag, PartNumber })
     }
@@ -272,17 +270,18 @@ class S3Target implements BackupTarget {
       }
       const last = Buffer.concat(rest)
       if (etags.length === 0) {
-        await client.send(new sdk.PutObjectCommand({ ...at, ...withMd5(last) }), { abortSignal })
+        await sendCommand(client, new sdk.PutObjectCommand({ ...at, ...withMd5(last) }), signal)
         return
       }
       await sendPart(last)
-      await client.send(
+      await sendCommand(
+        client,
         new sdk.CompleteMultipartUploadCommand({
           ...at,
           UploadId: uploadId,
           MultipartUpload: { Parts: etags },
         }),
-        { abortSignal },
+        signal,
       )
     } catch (error) {
       if (uploadId !== undefined) await this.#abort(at.Key, uploadId)
@@ -291,16 +290,21 @@ class S3Target implements BackupTarget {
   }
 
   /** The parts of an upload that a crash interrupted are billed until the upload is aborted. */
-  async #abortUnfinished(abortSignal: AbortSignal): Promise<void> {
+  async #abortUnfinished(signal: AbortSignal): Promise<void> {
     const { sdk, client, location, member } = this.#parts
-    const own = { Bucket: location.bucket, Prefix: `${location.prefix}etcd-${member}-` }
-    // Some servers cannot list uploads. Backups work without this cleanup.
-    const listed = await client
-      .send(new sdk.ListMultipartUploadsCommand(own), { abortSignal })
-      .catch(() => undefined)
-    for (const { Key = '', UploadId } of listed?.Uploads ?? []) {
-      const parsed = parseBackupName(Key.slice(location.prefix.length))
-      if (parsed?.member === member && UploadId !== undefined) await this.#abort(Key, UploadId)
+    if (member === undefined) return
+    const ownPrefix = `${location.prefix}etcd-${member}-`
+    // MinIO lists nothing for a prefix that is not a whole key. Other servers need the prefix,
+    // because they return only the first 1,000 uploads.
+    for (const filter of [{ Prefix: ownPrefix }, {}]) {
+      const command = new sdk.ListMultipartUploadsCommand({ Bucket: location.bucket, ...filter })
+      // Some servers cannot list uploads. Backups work without this cleanup.
+      const listed = await sendCommand(client, command, signal).catch(() => undefined)
+      for (const { Key = '', UploadId } of listed?.Uploads ?? []) {
+        const isOwn =
+          Key.startsWith(ownPrefix) && parseBackupName(Key.slice(location.prefix.length))
+        if (isOwn && UploadId !== undefined) await this.#abort(Key, UploadId)
+      }
     }
   }
 
@@ -308,10 +312,10 @@ class S3Target implements BackupTarget {
     const { sdk, client, location } = this.#parts
     const upload = { Bucket: location.bucket, Key, UploadId }
     // If the server is unreachable, the next start aborts the upload.
-    const abortSignal = AbortSignal.timeout(CONNECT_TIMEOUT_MS)
-    await client
-      .send(new sdk.AbortMultipartUploadCommand(upload), { abortSignal })
-      .catch(() => undefined)
+    const signal = AbortSignal.timeout(CONNECT_TIMEOUT_MS)
+    await sendCommand(client, new sdk.AbortMultipartUploadCommand(upload), signal).catch(
+      () => undefined,
+    )
   }
 }
 

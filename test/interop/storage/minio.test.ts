@@ -5,7 +5,12 @@ import { type ChildProcess, execFileSync, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { afterAll, beforeAll, expect, test } from 'vitest'
+import {
+  CreateMultipartUploadCommand,
+  ListMultipartUploadsCommand,
+  S3Client,
+} from '@aws-sdk/client-s3'
+import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest'
 import { groupBackupFiles } from '../../../src/backup/file-names.js'
 import { describeFullRun } from '../../support/omitted.js'
 import { freePlace, loneMembers, serves } from '../support/lone-members.js'
@@ -153,6 +158,36 @@ describeFullRun(process.env.INTEROP_MINIO === 'true', () => {
     const { member, logs } = await backUpTo('upload', 'upload')
     await logs('failed to save a backup')
     expect(member.log()).toMatch(/does not work.*cannot list the files: Access Denied/)
+  })
+
+  test('a restarted member aborts its own unfinished uploads, and no others', async () => {
+    const Bucket = 'unfinished'
+    mc('mb', `local/${Bucket}`)
+    const { member, logs, snapshots, verify } = await backUpTo(Bucket)
+    await logs('saved a backup')
+    await member.stop()
+    const client = new S3Client({
+      endpoint: `http://${address}`,
+      region: 'us-east-1',
+      forcePathStyle: true,
+      credentials: { accessKeyId: ADMIN, secretAccessKey: SECRET },
+    })
+    onTestFinished(() => client.destroy())
+    const [own = ''] = snapshots()
+    const others = [own.replace('etcd-', 'etcd-f'), 'notes.tar', `other/${own}`]
+    for (const Key of [own, ...others])
+      await client.send(new CreateMultipartUploadCommand({ Bucket, Key }))
+    const unfinished = async () => {
+      const { Uploads = [] } = await client.send(new ListMultipartUploadsCommand({ Bucket }))
+      return Uploads.map(({ Key }) => Key).sort()
+    }
+    // The verification writes a restore marker.
+    verify()
+    expect(await unfinished()).toEqual([own, ...others].sort())
+    member.start(undefined, credentialsOf(ADMIN))
+    await until('an upload is aborted', async () => !(await unfinished()).includes(own), WAIT_MS)
+    await member.stop()
+    expect(await unfinished()).toEqual(others.sort())
   })
 
   test('a snapshot that is overwritten in the bucket is noticed', async () => {
