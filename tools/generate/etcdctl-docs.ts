@@ -11,7 +11,10 @@ import { cell, generatedNotice, table } from './markdown.js'
 export const EXIT_CODES: readonly (readonly [code: string, meaning: string])[] = [
   ['0', 'Success.'],
   ['1', 'The server rejected the request, or a command or flag is unknown.'],
-  ['2', 'The connection or the login failed.'],
+  [
+    '2',
+    'The connection or the login failed. As in etcd, the code is then 1 for endpoint health and with --cluster, and 5 for snapshot save.',
+  ],
   ['3', 'Standard input could not be parsed.'],
   ['4', 'The output format or the value of a flag is not supported.'],
   ['5', 'The server interrupted a watch or a snapshot.'],

@@ -1,5 +1,5 @@
 import { errors } from '../../../base/errors.js'
-import { CommandFailure } from '../../../cli/command-failure.js'
+import { CommandFailure, EXIT } from '../../../cli/command-failure.js'
 import type { EtcdClient } from '../../../client/client.js'
 import { ClientError } from '../../../client/client-error.js'
 import { METHODS } from '../../../client/methods.js'
@@ -16,12 +16,18 @@ const LEARNER_ERROR = errors.LEARNER_RPC_NOT_SUPPORTED.message
 export async function endpointsOf(session: Session): Promise<readonly string[]> {
   const { endpoints } = await session.settings()
   if (!session.flags.isOn('cluster')) return endpoints
-  const { members } = await session.call(
-    METHODS.memberList,
-    { linearizable: true },
-    { formatMessage: (text) => `failed to fetch endpoints from etcd cluster member list: ${text}` },
-  )
-  return members.flatMap(({ clientURLs }) => clientURLs)
+  const client = await session.client()
+  const options = { timeoutMs: session.flags.number('command-timeout') }
+  try {
+    const { members } = await client.call(METHODS.memberList, { linearizable: true }, options)
+    return members.flatMap(({ clientURLs }) => clientURLs)
+  } catch (thrown) {
+    const error = ClientError.from(thrown)
+    // etcd's etcdctl exits with code 1 here, even after a failed login.
+    if (error.isLogin) throw new CommandFailure(error.goText)
+    const message = `failed to fetch endpoints from etcd cluster member list: ${error.goText}`
+    throw new CommandFailure(message, EXIT.error, error)
+  }
 }
 
 /**
@@ -37,7 +43,7 @@ export async function checkEndpoints(
     endpoints = await endpointsOf(session)
   } catch (error) {
     const cause = error instanceof CommandFailure ? error.cause : undefined
-    const wasSent = cause instanceof ClientError && !cause.isUnsent && !cause.isLogin
+    const wasSent = cause instanceof ClientError && !cause.isUnsent
     if (!wasSent || cause.message === LEARNER_ERROR || !isLocalFailure(cause)) throw error
     const local = await session.call(METHODS.memberList, {}).catch(() => undefined)
     if (local === undefined) throw error

@@ -14,6 +14,7 @@ import type { ParsedArgs } from '../../../cli/parse-args.js'
 import { type Printable, printResult } from '../../../cli/printable.js'
 import { type ClientOptions, EtcdClient } from '../../../client/client.js'
 import { ClientError } from '../../../client/client-error.js'
+import { METHODS } from '../../../client/methods.js'
 import type { CalledMethod } from '../../../net/grpc/memory-channel.js'
 import { STATUS } from '../../../net/grpc/status.js'
 import type { Log, LogFields } from '../../../ports/log.js'
@@ -186,6 +187,14 @@ export class Session {
     } catch (error) {
       throw this.failureOf(error, form)
     }
+  }
+
+  /** Logs in now, for a command whose first call may come much later. Ignores other errors. */
+  async logIn(client: EtcdClient): Promise<void> {
+    const options = { timeoutMs: this.flags.number('command-timeout') }
+    await client.call(METHODS.memberList, {}, options).catch((error: unknown) => {
+      if (ClientError.from(error).isLogin) throw this.failureOf(error)
+    })
   }
 
   /** Converts the error of a call to a CommandFailure. */

@@ -158,7 +158,7 @@ test.each([
   expect(await ctl([word])).toEqual({ ...version, stdout })
 })
 
-test("a rejected login fails each command with code 2 and the server's message", async () => {
+test("a rejected login fails each command with etcd's exit code and the server's message", async () => {
   const alone = await startMember({ enableV2: false })
   const variables = { ETCDCTL_ENDPOINTS: alone.url }
   for (const words of ['user add root --no-password', 'auth enable']) {
@@ -168,9 +168,17 @@ test("a rejected login fails each command with code 2 and the server's message",
     'rpc error: code = Unknown desc = ' +
     'auth: authentication failed, password was given for no password user'
   const said: unknown[] = []
+  const otherCodes: Readonly<Record<string, number>> = {
+    'defrag --cluster': 1,
+    'endpoint hashkv --cluster': 1,
+    'endpoint health --cluster': 1,
+    'endpoint status --cluster': 1,
+    'snapshot save .tmp/never.db': 5,
+  }
   const commands = [
+    ...Object.keys(otherCodes),
     ...['get a', 'put a b', 'defrag', 'endpoint status', 'endpoint hashkv', 'watch a'],
-    ...['lease keep-alive 1', 'lease list', 'move-leader 1', 'snapshot save .tmp/never.db'],
+    ...['lease keep-alive 1', 'lease list', 'move-leader 1', 'watch -i'],
     ...['elect a b', 'lock a', 'member list', 'make-mirror 127.0.0.1:1', 'txn', 'check perf'],
   ]
   for (const words of commands) {
@@ -180,8 +188,15 @@ test("a rejected login fails each command with code 2 and the server's message",
     const stderr = output.stderr.replace(/^\{"level":"info".*\n/gm, '')
     said.push({ words, ...output, stderr })
   }
-  const expected = { stdout: '', stderr: `Error: ${wrong}\n`, code: 2 }
-  expect(said).toEqual(commands.map((words) => ({ words, ...expected })))
+  const expected = { stdout: '', stderr: `Error: ${wrong}\n` }
+  expect(said).toEqual(
+    commands.map((words) => ({ words, ...expected, code: otherCodes[words] ?? 2 })),
+  )
+  // The source has no key to copy.
+  const mirror = ['make-mirror', '--prefix=absent', '--dest-user=root:wrong', alone.url]
+  expect(await ctl(mirror)).toEqual({ ...expected, code: 2 })
+  const health = await ctl(['--user=root:wrong', 'endpoint', 'health', '-w=json'], '', variables)
+  expect([health.code, JSON.parse(health.stdout)]).toMatchObject([1, [{ took: '', error: wrong }]])
   await alone.stop()
 })
 

@@ -26,7 +26,8 @@ async function checkHealth(session: Session, endpoint: string): Promise<Health> 
   try {
     await client.call(METHODS.range, RangeRequest.create({ key: Buffer.from('health') }), options)
   } catch (error) {
-    const { goText } = ClientError.from(error)
+    const { goText, isLogin } = ClientError.from(error)
+    if (isLogin) return { endpoint, took: '', error: goText }
     // A member that denies permission for the read is still healthy.
     if (goText !== PERMISSION_DENIED) return { endpoint, took: took(), error: goText }
   }

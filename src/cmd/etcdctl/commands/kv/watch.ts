@@ -116,6 +116,7 @@ function parseLine(words: readonly string[], variables: readonly string[]) {
 async function interact(session: Session, variables: readonly string[]): Promise<void> {
   const { console } = session
   const client = await session.client()
+  if (session.flags.text('user') !== '') await session.logIn(client)
   const watches: Watch[] = []
   for (;;) {
     const read = await console.readLine()

@@ -91,7 +91,8 @@ async function download(
     return from
   } catch (error) {
     if (error instanceof CommandFailure) throw error
-    throw failed(ClientError.from(error).goText, error)
+    // Without the cause, a failed login exits with code 5 too, as in etcd's etcdctl.
+    throw failed(ClientError.from(error).goText)
   } finally {
     progress.end()
     await handle.close()

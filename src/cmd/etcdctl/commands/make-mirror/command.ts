@@ -41,15 +41,12 @@ async function run(session: Session): Promise<void> {
     isInsecure: flags.isOn('dest-insecure-transport'),
   })
   const { keepAliveTimeMs, keepAliveTimeoutMs } = settings
+  const endpoints = [destination]
+  const to = session.connectTo({ endpoints, keepAliveTimeMs, keepAliveTimeoutMs, tls, ...user })
+  if (flags.text('dest-user') !== '') await session.logIn(to)
   const mirror = new Mirror({
     from: await session.client(),
-    to: session.connectTo({
-      endpoints: [destination],
-      keepAliveTimeMs,
-      keepAliveTimeoutMs,
-      tls,
-      ...user,
-    }),
+    to,
     prefixes,
     txnOpsMax: flags.number('max-txn-ops'),
   })
