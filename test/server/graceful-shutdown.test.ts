@@ -1,12 +1,16 @@
 // Goal: a graceful shutdown ends HTTP/1 streaming responses properly and lets in-flight responses
-// complete. Method: stop an in-process member that has clients of each kind.
+// complete, and no client can prolong it. Method: stop an in-process member that has clients of
+// each kind. test/interop/api/graceful-shutdown has a call of every method.
 import { once } from 'node:events'
 import { mkdirSync, mkdtempSync, rmSync } from 'node:fs'
 import { connect } from 'node:http2'
+import { createConnection } from 'node:net'
 import { join, resolve } from 'node:path'
 import { afterEach, beforeEach, expect, onTestFinished, test, vi } from 'vitest'
-import { Etcd } from '../../src/index.js'
+import { connect as connectClient } from '../../src/client/index.js'
+import { Etcd, TestCluster } from '../../src/index.js'
 import { PasswordThreads } from '../../src/platform/passwords/password-threads.js'
+import type { Log } from '../../src/ports/log.js'
 import { RangeRequest } from '../../src/wire/rpc.js'
 import { WebSocketClient } from '../interop/support/clients/web-socket.js'
 
@@ -16,11 +20,23 @@ const WATCH = { create_request: { key: base64('a') } }
 const STOPPED = 'etcdserver: server stopped'
 let directory = ''
 let etcd: Etcd
+const TIMED_OUT = 'calls are still in flight after the grace period; shutting down'
+let warnings: string[] = []
+const ignore = (): void => undefined
+const log: Log = {
+  isDebugEnabled: false,
+  debug: ignore,
+  info: ignore,
+  error: ignore,
+  warn: (message) => void warnings.push(message),
+}
 
 beforeEach(async () => {
   mkdirSync(parent, { recursive: true })
   directory = mkdtempSync(join(parent, 'orderly-stop-'))
+  warnings = []
   etcd = await Etcd.start({
+    log,
     name: 'one',
     dataDir: directory,
     enableV2: true,
@@ -134,4 +150,59 @@ test('a login whose password is being checked at the shutdown completes', async 
   expect(await response.json()).toHaveProperty('token')
   expect(stopped).toBeDefined()
   await stopped
+})
+
+test('a client that has stalled does not prevent the shutdown, which logs a warning', async () => {
+  const { hostname, port } = new URL(etcd.clientUrl)
+  const socket = createConnection(Number(port), hostname).on('error', ignore)
+  const closed = new Promise((resolve) => socket.once('close', resolve))
+  const header = 'POST /v3/kv/range HTTP/1.1\r\nHost: a\r\nContent-Length: 14\r\n\r\n'
+  socket.write(`${header}{"key":"YQ=="}${header}{`)
+  await once(socket, 'data')
+  await etcd.stop()
+  await closed
+  expect(warnings).toContain(TIMED_OUT)
+})
+
+test('a steady stream of new calls does not prolong the shutdown', async () => {
+  const remote = connectClient({ endpoints: [etcd.clientUrl] })
+  const embedded = etcd.client()
+  const send = async (path: string, init?: RequestInit): Promise<void> =>
+    void (await (await fetch(etcd.clientUrl + path, init)).text())
+  const calls = [
+    () => remote.put('a', 'b'),
+    () => embedded.put('a', 'b'),
+    () => send('/v3/kv/put', { method: 'POST', body: '{"key":"YQ=="}' }),
+    () => send('/v2/keys/a', { method: 'PUT' }),
+    () => send('/v2/keys/quiet?wait=true'),
+    () => send('/health'),
+  ]
+  let count = 0
+  const repeat = async (call: () => Promise<unknown>): Promise<void> => {
+    for (; ; count++) await call()
+  }
+  const clients = Promise.allSettled([...calls, ...calls, ...calls].map(repeat))
+  await expect.poll(() => count).toBeGreaterThan(100)
+  await etcd.stop()
+  await remote.close()
+  await clients
+  expect(warnings).not.toContain(TIMED_OUT)
+})
+
+test('a write that has no quorum fails instead of prolonging the shutdown', async () => {
+  const cluster = await TestCluster.start({
+    size: 2,
+    log,
+    heartbeatInterval: 50,
+    electionTimeout: 500,
+  })
+  onTestFinished(() => cluster.stop())
+  await cluster.stopMember(1)
+  const [url] = cluster.endpoints
+  const put = fetch(`${url}/v3/kv/put`, { method: 'POST', body: '{"key":"YQ=="}' })
+  const metrics = async (): Promise<string> => (await fetch(`${url}/metrics`)).text()
+  await expect.poll(metrics).toMatch(/^etcd_server_proposals_pending [1-9]/m)
+  await cluster.stopMember(0)
+  expect(await (await put).json()).toMatchObject({ message: STOPPED })
+  expect(warnings).not.toContain(TIMED_OUT)
 })

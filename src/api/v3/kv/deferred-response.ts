@@ -55,8 +55,6 @@ export function completeResponse(
   let oldest = Number.POSITIVE_INFINITY
   for (const { position } of deferred.values()) oldest = Math.min(oldest, revisionToHold(position))
   const hold = store.hold(oldest)
-  // A graceful shutdown waits for the response.
-  const endReading = context.responseBudget.beginReading()
   const explain = isApplied
     ? (cause: RpcFailure): RpcFailure => responseLost(header.revision, cause)
     : undefined
@@ -77,7 +75,6 @@ export function completeResponse(
       explain,
     })
     done(message)
-    endReading()
   }
   const readNext = (): void => {
     const entry = pending.next()
@@ -93,7 +90,6 @@ export function completeResponse(
       if ('status' in result) {
         for (const { source } of results.values()) source.close()
         hold.release()
-        endReading()
         done(explain?.(result) ?? result)
         return
       }

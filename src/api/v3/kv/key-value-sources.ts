@@ -52,14 +52,11 @@ export function bufferedKeyValues(
 export function storedKeyValues(
   reader: ChunkReader,
   { field, length, count }: KeyValueField & Readonly<{ count: number }>,
-  onClosed: () => void,
 ): ChunkedResponse {
   const { cursor } = reader
   let left = count
   const close = (): void => {
-    if (cursor.isClosed) return
-    cursor.close()
-    onClosed()
+    if (!cursor.isClosed) cursor.close()
   }
   const next: ChunkedResponse['next'] = (done) => {
     if (left === 0) {

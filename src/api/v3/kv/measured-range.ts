@@ -35,12 +35,10 @@ export function measureRange(
     }
     const reader = new ChunkReader(cursor, budget, client)
     const kvs = { field: KEY_VALUES_FIELD, length, count: returned }
-    const source = new ReadAhead(storedKeyValues(reader, kvs, budget.beginReading()), budget)
+    const source = new ReadAhead(storedKeyValues(reader, kvs), budget)
     cursor.onBlocking(() => source.tryStart())
     done({ count, more, returned, source, buffered: undefined })
   }
-  // A graceful shutdown waits for the response.
-  const endMeasuring = budget.beginReading()
   const step = (): void => {
     const chunk = call.isCancelled ? ({ code: 'CANCELED' } as const) : cursor.measure()
     if ('code' in chunk) {
@@ -49,13 +47,9 @@ export function measureRange(
     } else {
       returned += chunk.returned
       length += chunk.bytes
-      if (!chunk.isEnd) {
-        budget.scheduler.add(step, client)
-        return
-      }
-      finish()
+      if (chunk.isEnd) finish()
+      else budget.scheduler.add(step, client)
     }
-    endMeasuring()
   }
   budget.scheduler.run(step, client)
 }

@@ -192,7 +192,7 @@ class RangeCollector {
   #sourceInStore(): ChunkedResponse {
     this.#options.cursor.rewind()
     const kvs = { ...this.#field, count: this.#count }
-    return storedKeyValues(this.#reader, kvs, this.#budget.beginReading())
+    return storedKeyValues(this.#reader, kvs)
   }
 
   #fail(failure: RpcFailure): void {

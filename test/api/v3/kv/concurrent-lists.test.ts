@@ -282,6 +282,10 @@ test('concurrent lists have the right bytes amid cancellations and changes', asy
   }
   await Promise.all([listing.finally(stop), change()])
   await worksUntil('all lists have released their memory', () => listed.budget.isIdle)
+  await worksUntil(
+    'all lists have closed their cursors',
+    () => listed.opened.store.openReadCount === 0,
+  )
   await expect.poll(() => budget.bytesOf('output')).toBe(0)
   expect(listed.failures).toEqual([])
 })

@@ -190,13 +190,7 @@ test('a stalled response is not read ahead, and releases its memory when closed'
   )
   const parts = await new Promise((resolve) => pieces.next(resolve))
   expect(lengthOf(parts as Part[])).toBeLessThan(pieces.length / 2)
-  let isSettled = false
-  const settled = room.drain(60_000).then(() => {
-    isSettled = true
-  })
-  await new Promise(setImmediate)
-  expect(isSettled).toBe(false)
+  expect(gateway.local.member.store.openReadCount).toBe(1)
   pieces.close()
-  await settled
   expect(gateway.local.member.store.openReadCount).toBe(0)
 })
