@@ -184,8 +184,8 @@ function describeShutdown({ kind, flags }: Setup): void {
         )
     const [allMethods = [], ...others] = GROUPS.filter((one) => rowsOf(one).length > 0).map(casesOf)
     for (const { title, group, role, scheme } of [
-      ...sampled(allMethods, 2),
-      ...sampled(others.flat(), 5),
+      ...sampled(allMethods),
+      ...sampled(others.flat(), 4),
     ])
       test(title, () => shutDownDuring(group, role, scheme))
   })
