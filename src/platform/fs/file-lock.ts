@@ -9,18 +9,21 @@ import { lockOnWindows, unlockOnWindows } from './windows-lock.js'
 const HELD_STATUS = 109
 
 /**
- * A Perl script that calls F_OFD_SETLK (37) with F_WRLCK (1) on all of descriptor 3, using the
- * 64-bit Linux layout of struct flock. Exits with HELD_STATUS if another open file has the lock,
- * and with 3 on any other failure.
+ * A Perl script that takes both kinds of lock on descriptor 3, as `lockWithFlock` does. It calls
+ * F_OFD_SETLK (37) with F_WRLCK (1) on the whole file, using the 64-bit Linux layout of struct
+ * flock. Exits with HELD_STATUS if another open file has a lock, and with 3 on any other failure.
  */
-const OFD_LOCK = `
+const BOTH_LOCKS = `
   open(my $file, "+<&=3") or exit 3;
+  exit ${HELD_STATUS} if !flock($file, 2 + 4) && $!{EWOULDBLOCK};
   my $lock = pack("s s x4 q q i x4", 1, 0, 0, 0, 0);
+  exit 0 if fcntl($file, 37, $lock);
+  flock($file, 8);
   exit 0 if fcntl($file, 37, $lock);
   exit(($!{EAGAIN} || $!{EACCES}) ? ${HELD_STATUS} : 3);
 `
 
-/** The same for flock(2). The argument is LOCK_SH (1) or LOCK_EX (2); LOCK_NB is 4. */
+/** The same for flock(2) alone. The argument is LOCK_SH (1) or LOCK_EX (2); LOCK_NB is 4. */
 const FLOCK = `
   open(my $file, "<&=3") or exit 3;
   exit 0 if flock($file, $ARGV[0] + 4);
@@ -29,66 +32,57 @@ const FLOCK = `
 /** macOS has no flock program, but it has Perl here, whatever PATH is. */
 const SYSTEM_PERL = '/usr/bin/perl'
 
-interface Tool {
-  readonly command: string
-  readonly args: readonly string[]
-  readonly heldStatus: number
+/** The program's exit status; null if it is not installed. */
+function run(command: string, args: readonly string[], descriptor: number): number | null {
+  return spawnSync(command, args, { stdio: ['ignore', 'ignore', 'ignore', descriptor] }).status
+}
+
+function outcomeOf(status: number | null, heldStatus: number): LockOutcome {
+  if (status === 0) return 'locked'
+  return status === heldStatus ? 'held' : 'unsupported'
 }
 
 /**
- * Ways to lock on Linux, best first. etcd uses open-file-description locks, so it sees only the
- * first two. The last is for BusyBox, whose flock has no option for the exit status.
- */
-const TOOLS: readonly Tool[] = [
-  {
-    command: 'flock',
-    args: ['--fcntl', '-n', '-E', String(HELD_STATUS), '3'],
-    heldStatus: HELD_STATUS,
-  },
-  { command: 'perl', args: ['-MErrno', '-e', OFD_LOCK], heldStatus: HELD_STATUS },
-  { command: 'flock', args: ['-n', '-E', String(HELD_STATUS), '3'], heldStatus: HELD_STATUS },
-  { command: 'flock', args: ['-n', '3'], heldStatus: 1 },
-]
-
-/** Index of the first tool to try; the earlier ones did not work on this machine. */
-let firstTool = 0
-
-function run({ command, args }: Pick<Tool, 'command' | 'args'>, descriptor: number) {
-  return spawnSync(command, args, { stdio: ['ignore', 'ignore', 'ignore', descriptor] })
-}
-
-/**
- * Whether the tool's status 1 means "lock is held" rather than a usage or other error. Tested by
+ * Whether flock's status 1 means "lock is held" rather than a usage or other error. Tested by
  * taking a shared lock on a file that nobody locks: the Node.js executable.
  */
-function canLock({ command }: Tool): boolean {
+function isFlockWorking(): boolean {
   const descriptor = openSync(process.execPath, 'r')
   try {
-    return run({ command, args: ['-s', '-n', '3'] }, descriptor).status === 0
+    return flockDescriptor(descriptor, 'shared') === 'locked'
   } finally {
     closeSync(descriptor)
   }
 }
 
+/** Takes flock(2), and also the OFD lock if the program is from util-linux 2.41 or later. */
+function lockWithFlock(descriptor: number): LockOutcome {
+  const outcome = flockDescriptor(descriptor, 'exclusive')
+  if (outcome === 'held') return isFlockWorking() ? 'held' : 'unsupported'
+  const args = ['--fcntl', '-n', '-E', String(HELD_STATUS), '3']
+  const lockOfd = (): LockOutcome => outcomeOf(run('flock', args, descriptor), HELD_STATUS)
+  const ofdOutcome = lockOfd()
+  if (ofdOutcome !== 'held') return ofdOutcome === 'locked' ? 'locked' : outcome
+  // On a network file system the two kinds may conflict, and then one is enough.
+  run('flock', ['-u', '3'], descriptor)
+  return lockOfd()
+}
+
 /**
  * Locks an open file without blocking. Node.js has no API for this, so a child process inherits the
  * descriptor and locks the open file description. The lock outlives the child. Takes 2 to 3 ms.
- * Perl and util-linux flock 2.41 or later can take the kind of lock that etcd respects. An older
- * flock, or BusyBox's, still excludes other instances of this server. Without any of them, /proc is
- * searched for another process that has the file open for writing. Without /proc the outcome is
- * `unsupported`. On macOS the lock is flock(2), as in etcd. Close the file with `closeAndUnlock`.
+ * Linux has two kinds of lock that ignore each other, so both are taken: the open file description
+ * (OFD) lock that etcd respects, and flock(2), which is all that an older flock or BusyBox's can
+ * take. Without Perl and flock, /proc is searched for another process that has the file open for
+ * writing. Without /proc the outcome is `unsupported`. On macOS the lock is flock(2), as in etcd.
+ * Close the file with `closeAndUnlock`.
  */
 export function lockDescriptor(descriptor: number): LockOutcome {
   if (IS_WINDOWS) return lockOnWindows(descriptor)
   if (!IS_LINUX) return flockDescriptor(descriptor, 'exclusive')
-  for (let at = firstTool; at < TOOLS.length; at++) {
-    const tool = TOOLS[at] as Tool
-    const { status, error } = run(tool, descriptor)
-    if (status === 0) return 'locked'
-    if (status === tool.heldStatus && (status !== 1 || canLock(tool))) return 'held'
-    // An installed tool that fails will always fail; a missing one may appear in PATH later.
-    if (error === undefined && at === firstTool) firstTool = at + 1
-  }
+  let outcome = outcomeOf(run('perl', ['-MErrno', '-e', BOTH_LOCKS], descriptor), HELD_STATUS)
+  if (outcome === 'unsupported') outcome = lockWithFlock(descriptor)
+  if (outcome !== 'unsupported') return outcome
   const isWritten = isWrittenByOthers(descriptor)
   if (isWritten === undefined) return 'unsupported'
   return isWritten ? 'held' : 'locked'
@@ -104,10 +98,6 @@ export function closeAndUnlock(descriptor: number): void {
 export function flockDescriptor(descriptor: number, kind: 'shared' | 'exclusive'): LockOutcome {
   if (IS_WINDOWS) return 'unsupported'
   const [flag, operation] = kind === 'shared' ? ['-s', '1'] : ['-x', '2']
-  const tool: Tool = IS_LINUX
-    ? { command: 'flock', args: [flag, '-n', '3'], heldStatus: 1 }
-    : { command: SYSTEM_PERL, args: ['-MErrno', '-e', FLOCK, operation], heldStatus: HELD_STATUS }
-  const { status } = run(tool, descriptor)
-  if (status === 0) return 'locked'
-  return status === tool.heldStatus ? 'held' : 'unsupported'
+  if (IS_LINUX) return outcomeOf(run('flock', [flag, '-n', '3'], descriptor), 1)
+  return outcomeOf(run(SYSTEM_PERL, ['-MErrno', '-e', FLOCK, operation], descriptor), HELD_STATUS)
 }

@@ -4,9 +4,11 @@
 import { type ChildProcess, spawn, spawnSync } from 'node:child_process'
 import { closeSync, mkdirSync, mkdtempSync, openSync, rmSync, writeFileSync } from 'node:fs'
 import { join, resolve } from 'node:path'
-import { afterEach, beforeEach, expect, test, vi } from 'vitest'
+import { afterEach, beforeEach, expect, onTestFinished, test } from 'vitest'
+import { lockDescriptor } from '../../../src/platform/fs/file-lock.js'
 
 const FLOCK = spawnSync('sh', ['-c', 'command -v flock'], { encoding: 'utf8' }).stdout?.trim() ?? ''
+const PERL = spawnSync('sh', ['-c', 'command -v perl'], { encoding: 'utf8' }).stdout?.trim() ?? ''
 const { PATH } = process.env
 
 /**
@@ -33,11 +35,9 @@ afterEach(() => {
   rmSync(root, { recursive: true })
 })
 
-/** Locks with a fresh copy of the module, which has not yet detected the available flock. */
-async function lockWith(flock: string | undefined): Promise<string> {
+/** Locks the file with a PATH that has only this flock, and releases it. */
+function lockWith(flock: string | undefined): string {
   if (flock !== undefined) writeFileSync(join(root, 'bin', 'flock'), flock, { mode: 0o755 })
-  vi.resetModules()
-  const { lockDescriptor } = await import('../../../src/platform/fs/file-lock.js')
   const descriptor = openSync(join(root, 'wal'), 'r+')
   process.env.PATH = join(root, 'bin')
   try {
@@ -66,9 +66,9 @@ const FLOCKS = [
 test.skipIf(process.platform !== 'linux' || FLOCK === '').each(FLOCKS)(
   'a flock %s: a free file is locked, a held one is not',
   async (_title, flock) => {
-    expect(await lockWith(flock)).toBe('locked')
+    expect(lockWith(flock)).toBe('locked')
     await hold()
-    expect(await lockWith(flock)).toBe('held')
+    expect(lockWith(flock)).toBe('held')
   },
 )
 
@@ -80,6 +80,23 @@ test.skipIf(process.platform !== 'linux')(
     })
     holder = child
     await new Promise((done) => child.stdout.once('data', done))
-    expect(await lockWith(undefined)).toBe('locked')
+    expect(lockWith(undefined)).toBe('locked')
+  },
+)
+
+test.skipIf(process.platform !== 'linux' || FLOCK === '' || PERL === '')(
+  "a lock taken with Perl and one taken with BusyBox's flock exclude each other",
+  async () => {
+    const descriptor = openSync(join(root, 'wal'), 'r+')
+    try {
+      expect(lockDescriptor(descriptor)).toBe('locked')
+      expect(lockWith(BUSYBOX)).toBe('held')
+    } finally {
+      closeSync(descriptor)
+    }
+    await hold()
+    const other = openSync(join(root, 'wal'), 'r+')
+    onTestFinished(() => closeSync(other))
+    expect(lockDescriptor(other)).toBe('held')
   },
 )
