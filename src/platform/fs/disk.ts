@@ -189,7 +189,7 @@ class NodeDiskFile implements DiskFile {
   }
 
   tryLock(): LockOutcome {
-    return lockDescriptor(this.#descriptor)
+    return attempt('lock', this.path, () => lockDescriptor(this.#descriptor))
   }
 
   close(): void {

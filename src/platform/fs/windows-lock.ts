@@ -6,7 +6,7 @@
 import { closeSync, constants, fstatSync, openSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { systemErrorName } from '../../base/system-error.js'
+import { failureKind, systemErrorName } from '../../base/system-error.js'
 import type { LockOutcome } from '../../ports/disk.js'
 
 /** Flags of libuv that Node.js passes on, but does not export. */
@@ -17,7 +17,10 @@ const FLAGS = constants.O_RDWR | constants.O_CREAT | UV_FS_O_TEMPORARY | UV_FS_O
 /** The descriptor of each lock file, by the descriptor of the locked file. */
 const locks = new Map<number, number>()
 
-/** Excludes the processes that have the same temporary directory, including this one. */
+/**
+ * Excludes the processes that have the same temporary directory, including this one. The outcome is
+ * `unsupported` if that directory is missing, read-only or full. Throws any other system error.
+ */
 export function lockOnWindows(descriptor: number): LockOutcome {
   if (locks.has(descriptor)) return 'locked'
   try {
@@ -27,7 +30,9 @@ export function lockOnWindows(descriptor: number): LockOutcome {
     locks.set(descriptor, openSync(join(tmpdir(), `etcd-${dev}-${ino}.lock`), FLAGS))
     return 'locked'
   } catch (error) {
-    return systemErrorName(error) === 'EBUSY' ? 'held' : 'unsupported'
+    if (systemErrorName(error) === 'EBUSY') return 'held'
+    if (['NOT_FOUND', 'DENIED', 'NO_SPACE'].includes(failureKind(error))) return 'unsupported'
+    throw error
   }
 }
 
