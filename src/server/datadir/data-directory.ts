@@ -15,6 +15,9 @@ import type { Log } from '../../ports/log.js'
 import { STORE_FORMAT_NAME } from './format-version.js'
 import { incompleteRestoreProblem } from './incomplete-restore.js'
 
+/** The lock file of a member that is starting. It remains if that member is killed. */
+export const START_LOCK_NAME = 'start-lock.tmp'
+
 /** The data directory path cannot be listed. */
 export class UnlistableDirectoryError extends Error {
   override readonly name = 'UnlistableDirectoryError'
@@ -61,7 +64,7 @@ export function identifyDataDirectory(disk: Disk, path: string, log: Log): DataD
   const problem = incompleteRestoreProblem(disk, path)
   if (problem !== undefined) throw new Error(problem)
   for (const name of names) {
-    if (name !== 'member' && name !== 'proxy' && !isSetAside(name)) {
+    if (!['member', 'proxy', START_LOCK_NAME].includes(name) && !isSetAside(name)) {
       const fields = { filename: name, 'data-dir': path }
       log.warn('found invalid file under data directory', fields)
     }

@@ -56,7 +56,8 @@ function lockFile({ disk, dataDir }: DataLocation, path: string, held: DiskFile[
   if (file.tryLock() === 'held') throw inUse(dataDir, path)
 }
 
-function inUse(dataDir: string, path: string): RecoveryError {
+/** The error for a directory in which another process has locked `path`. */
+export function inUse(dataDir: string, path: string): RecoveryError {
   const text = `${dataDir} is in use: stop the member that runs on it first`
   return new RecoveryError({
     code: 'IN_USE',

@@ -33,6 +33,7 @@ import {
   walOptionsOf,
 } from './phases.js'
 import { createDirectories } from './prepare-directories.js'
+import { StartLock } from './start-lock.js'
 import { waitForSpace } from './wait-for-space.js'
 
 interface OpenedData {
@@ -88,7 +89,9 @@ export async function openData(context: StartupContext): Promise<OpenedData> {
     const problem = await directoryOwnerProblem(identity, config, callOptions(context))
     if (problem !== undefined) throw new Error(problem)
   }
+  const lock = new StartLock(location)
   try {
+    lock.acquire()
     const cluster = clusterPorts(context, engines)
     const known = await recover({ ...ports, cluster }, planSettingsOf(config, clock.wallMs()), {
       beforeApply: checkFlags,
@@ -101,6 +104,7 @@ export async function openData(context: StartupContext): Promise<OpenedData> {
     exportRepairs(context.metrics, location, clock)
     if (known !== undefined) closers.add('WAL', () => closeWal(known.wal))
     createDirectories(context)
+    if (known === undefined) lock.acquireForNewWal()
     const start = await decideStart(context, ports.walOptions, known)
     // Added after the WAL, so that it is closed before the WAL.
     closers.add('backend', () => engines.close())
@@ -113,6 +117,7 @@ export async function openData(context: StartupContext): Promise<OpenedData> {
   } catch (error) {
     throw lateCorruption(error, config, identity) ?? error
   } finally {
+    lock.release()
     await passwords.close()
   }
 }
