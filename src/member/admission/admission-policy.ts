@@ -13,6 +13,23 @@ export const LIMITED_OPERATIONS: ReadonlySet<Operation> = new Set([
   'deleteRange',
 ])
 
+/** The operations that add users, roles or permissions, which are held in memory. */
+const GROWING_AUTH_OPERATIONS: ReadonlySet<Operation> = new Set([
+  'authUserAdd',
+  'authUserGrantRole',
+  'authRoleAdd',
+  'authRoleGrantPermission',
+])
+/** Up to this auth revision, users and roles take so little memory that the headroom holds them. */
+const SMALL_AUTH_REVISION_MAX = 10_000
+
+/**
+ * Whether a shortage of memory rejects this change of users or roles. Few clusters have enough of
+ * them to matter, and the others can still be administered during a shortage.
+ */
+export const growsLargeAuthState = (operation: Operation, authRevision: number): boolean =>
+  authRevision > SMALL_AUTH_REVISION_MAX && GROWING_AUTH_OPERATIONS.has(operation)
+
 /** What the member lacks. */
 export interface Shortage {
   readonly isShortOfMemory: boolean

@@ -25,7 +25,12 @@ import type { PendingProposals } from '../raft/pending-proposals.js'
 import { CANCELLED, type Proposal, type ProposalOutcome } from '../raft/pending-proposals.js'
 import type { RaftLoop } from '../raft/raft-loop.js'
 import type { RunState } from '../run-state.js'
-import { admissionVerdict, LIMITED_OPERATIONS, type Verdict } from './admission-policy.js'
+import {
+  admissionVerdict,
+  growsLargeAuthState,
+  LIMITED_OPERATIONS,
+  type Verdict,
+} from './admission-policy.js'
 import { InflightWindow } from './inflight-window.js'
 import { LeaderSuspicion } from './leader-suspicion.js'
 import { ProposalQueue } from './proposal-queue.js'
@@ -202,8 +207,11 @@ export class ProposalAdmission {
   }
 
   #verdict(operation: Operation, encoded: Uint8Array): Verdict {
-    if (!LIMITED_OPERATIONS.has(operation)) return 'admit'
     const { current, isShortOfMemory, proposals, space } = this.#options
+    if (!LIMITED_OPERATIONS.has(operation)) {
+      const isLimited = growsLargeAuthState(operation, current.state.auth.revision)
+      return isLimited && isShortOfMemory?.(encoded.length) === true ? 'TOO_MANY_REQUESTS' : 'admit'
+    }
     const verdict = admissionVerdict(operation, encoded, {
       isShortOfMemory:
         isShortOfMemory?.(encoded.length) === true &&

@@ -5,6 +5,7 @@ import { MemoryBudget } from '../../../src/base/scheduling/memory-budget.js'
 import { ANONYMOUS } from '../../../src/core/auth/authorize.js'
 import { admissionVerdict } from '../../../src/member/admission/admission-policy.js'
 import type { ProposalOutcome } from '../../../src/member/raft/pending-proposals.js'
+import type { Operation } from '../../../src/wire/raft-envelope.js'
 import * as rpc from '../../../src/wire/rpc.js'
 import { PlayedCall } from '../../api/v3/played-call.js'
 import { MemberGroup, wordOf } from '../member-group.js'
@@ -56,7 +57,7 @@ async function startFull() {
   isShort = true
   const { member } = group.host(0)
   /** Begins a request. Its `outcome` is 'waiting' until it ends. */
-  const begin = ([operation, encoded]: ReturnType<typeof txn | typeof deletion>) => {
+  const begin = ([operation, encoded]: readonly [Operation, Uint8Array]) => {
     const call = Object.assign(new PlayedCall(rpc.TxnResponse), { outcome: 'waiting' })
     const done = (outcome: ProposalOutcome): void => {
       call.outcome = wordOf(outcome)
@@ -66,6 +67,20 @@ async function startFull() {
   }
   return { group, member, memoryBudget, begin }
 }
+
+test('a shortage of memory rejects new roles only if there are very many', async () => {
+  const { group, member, begin } = await startFull()
+  const outcomeOf = async (operation: 'authRoleAdd' | 'authRoleDelete', name: string) => {
+    // Both requests have the name in field 1.
+    const call = begin([operation, rpc.AuthRoleAddRequest.encode({ name })])
+    await group.settle()
+    return call.outcome
+  }
+  expect(await outcomeOf('authRoleAdd', 'first')).toBe('applied')
+  for (let at = 0; at < 10_000; at++) member.auth.addRole(`role-${at}`)
+  expect(await outcomeOf('authRoleAdd', 'second')).toBe(BUSY)
+  expect(await outcomeOf('authRoleDelete', 'first')).toBe('applied')
+})
 
 test('range deletions are applied one after another, without waiting for a tick', async () => {
   const { group, member, begin } = await startFull()
