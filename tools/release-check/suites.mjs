@@ -130,6 +130,13 @@ const STANDARD = [
     command: 'tools/package/install-ways.sh "$@"',
   },
   {
+    name: 'minio',
+    minutes: 3,
+    files: ['test/interop/storage/minio'],
+    needs: ['minio', 'mc'],
+    command: `INTEROP_MINIO=true ${vitest('interop', 'test/interop/storage/minio.test.ts')}`,
+  },
+  {
     name: 'packages',
     minutes: 2,
     files: [
@@ -299,13 +306,6 @@ const OPTIONAL = [
     needs: ['etcdutl-3.7'],
     command: `EXAMPLES=all BOLT_FUZZ_RUNS=100000 ${vitest('unit', '--testTimeout=3600000 test/store/bolt/bolt-check.test.ts')} &&
       BOLT_STORES=10000 ${vitest('interop', 'test/interop/storage/bolt-stores.test.ts')}`,
-  },
-  {
-    name: 'minio',
-    minutes: 5,
-    files: ['test/interop/storage/minio'],
-    needs: ['minio', 'mc'],
-    command: `INTEROP_MINIO=true ${vitest('interop', 'test/interop/storage/minio.test.ts')}`,
   },
   {
     name: 'browsers',
