@@ -26,7 +26,7 @@ const TOO_MANY: RpcFailure = {
 }
 
 /** What a worker needs to know about a method. */
-export type RelayedMethod = Pick<RpcMethod, 'path' | 'kind'>
+export type RelayedMethod = Pick<RpcMethod, 'path' | 'kind' | 'isUnbounded'>
 
 /** A pass-through codec. The main thread encodes and decodes the messages. */
 const BYTES = {
@@ -90,7 +90,7 @@ export class CallRelay {
     this.#waitingBytesMax = waitingBytesMax
     this.#link = link
     this.#callers = new CallerIds(link)
-    this.methods = methods.map(({ path, kind }, tag) => this.#methodOf(path, kind, tag))
+    this.methods = methods.map((method, tag) => this.#methodOf(method, tag))
     link.onDrain(() => this.#sendQueued())
   }
 
@@ -139,8 +139,8 @@ export class CallRelay {
     }
   }
 
-  #methodOf(path: string, kind: RpcMethod['kind'], tag: number): RpcMethod {
-    const codecs = { path, request: BYTES, response: BYTES }
+  #methodOf({ path, kind, isUnbounded }: RelayedMethod, tag: number): RpcMethod {
+    const codecs = { path, isUnbounded, request: BYTES, response: BYTES }
     if (kind === 'client-stream' || kind === 'bidi-stream') {
       return { ...codecs, kind, handle: (call) => this.#open(tag, call as Http2Call) }
     }

@@ -12,7 +12,6 @@ import type { SharedCallMetricsOptions } from './shared-call-metrics.js'
 import {
   type FromThread,
   portWakeup,
-  SHUTDOWN_FRAME,
   type ShutdownStep,
   type ThreadChannels,
   type ThreadSettings,
@@ -195,7 +194,7 @@ export class ClientThreadHandle {
    */
   async runShutdownStep(step: ShutdownStep, limitMs: number): Promise<boolean> {
     if (this.#state !== 'serving' || this.#link === undefined) return false
-    this.#link.send(SHUTDOWN_FRAME, 0, undefined, Math.max(Math.ceil(limitMs), 0), step)
+    this.#link.send(TO_WORKER.SHUTDOWN, 0, undefined, Math.max(Math.ceil(limitMs), 0), step)
     return new Promise((resolve) => {
       this.#onShutdownStep = resolve
     })

@@ -49,6 +49,8 @@ export const TO_WORKER = {
   CONNECTION: 8,
   /** `isActive` of the shared `DrainState` has changed. */
   DRAIN_STATE: 9,
+  /** `tag` is a `SHUTDOWN_STEP`, and `number` its time limit, ms. */
+  SHUTDOWN: 10,
 } as const
 
 /** Tunnel frames, in both directions. */

@@ -23,7 +23,7 @@ export interface ThreadChannels {
 
 /** What a worker thread serves. Sent once, when the member is available. */
 export interface ThreadSettings {
-  readonly methods: readonly (RelayedMethod & { readonly isUnbounded?: boolean | undefined })[]
+  readonly methods: readonly RelayedMethod[]
   readonly receiveBytesMax: number
   readonly http2Limits: Partial<Http2Limits>
   /** undefined = no TLS. */
@@ -40,9 +40,6 @@ export interface ThreadSettings {
 }
 
 export type ToThread = { readonly kind: 'serve'; readonly settings: ThreadSettings }
-
-/** The kind of the frames that carry a step in `tag`, and its time limit in `number`, ms. */
-export const SHUTDOWN_FRAME = 30
 
 /**
  * The steps of a graceful shutdown. They are sent as frames, so that each arrives after the earlier

@@ -27,12 +27,7 @@ import { PROTOCOL, TO_MAIN, TO_WORKER } from './frame-kinds.js'
 import type { FrameLink } from './frame-link.js'
 import { SharedCallMetrics } from './shared-call-metrics.js'
 import { type Handoff, SocketHandoffs } from './socket-handoffs.js'
-import {
-  type FromThread,
-  SHUTDOWN_FRAME,
-  SHUTDOWN_STEP,
-  type ThreadSettings,
-} from './thread-messages.js'
+import { type FromThread, SHUTDOWN_STEP, type ThreadSettings } from './thread-messages.js'
 import { Tunnels } from './tunnels.js'
 
 /** The fraction of the memory budget that may wait in one thread for the main thread. */
@@ -67,10 +62,7 @@ export class ThreadServer {
     this.#tunnels = new Tunnels(link)
     const { counts, drainMemory, slowMs, receiveBytesMax, http2Limits } = settings
     this.#grpc = new GrpcServer({
-      methods: this.#relay.methods.map((method, tag) => ({
-        ...method,
-        isUnbounded: settings.methods[tag]?.isUnbounded,
-      })),
+      methods: this.#relay.methods,
       observer: new SharedCallMetrics(counts, ({ kind, path }, tookMs, { remoteAddress }) => {
         if (kind !== 'unary' || tookMs <= slowMs) return
         const address = Buffer.from(remoteAddress)
@@ -94,7 +86,8 @@ export class ThreadServer {
       const { id, tag: protocol } = header
       this.#handoffs.onMetadata({ id, protocol, initialBytes: bytes.subarray(start, end) })
     } else if (header.kind === TO_WORKER.DRAIN_STATE) this.#grpc.onDrainStateChange()
-    else if (header.kind === SHUTDOWN_FRAME) void this.#runShutdownStep(header.tag, header.number)
+    else if (header.kind === TO_WORKER.SHUTDOWN)
+      void this.#runShutdownStep(header.tag, header.number)
     else this.#tunnels.onFrame(header, bytes, start, end)
   }
 

@@ -2,7 +2,6 @@ import { POOLED_CHUNKS_MAX } from '../../../base/bytes/buffer-pool.js'
 import { threshold } from '../../../base/fault-injection/buggify.js'
 import { MemoryBudget } from '../../../base/scheduling/memory-budget.js'
 import { eventLoopScheduler } from '../../../platform/system.js'
-import { setTimeout } from '../../../platform/timers.js'
 import type { Scheduler } from '../../../ports/clock.js'
 import { ChunkSlots } from './chunk-slots.js'
 import { ResponseScheduler } from './response-scheduler.js'
@@ -60,9 +59,6 @@ export class ResponseMemoryBudget {
   #bytes = 0
   /** The part of `#bytes` that `tryReserveReadAhead` has reserved. */
   #readAheadBytes = 0
-  /** Number of responses that are read from the MVCC store while they are sent. */
-  #reading = 0
-  #onIdle: (() => void) | undefined
 
   constructor(
     bytesMax = Number.POSITIVE_INFINITY,
@@ -146,7 +142,6 @@ export class ResponseMemoryBudget {
     this.#bytes -= bytes
     this.#memory.release('responses', bytes)
     this.reportChurn(bytes)
-    this.#maybeIdle()
   }
 
   /** Reports bytes that are in memory only briefly. */
@@ -154,40 +149,8 @@ export class ResponseMemoryBudget {
     this.#memory.recordGarbage(bytes)
   }
 
-  /**
-   * Registers a response that reads from the MVCC store while it is sent. Call the result at its
-   * end.
-   */
-  beginReading(): () => void {
-    this.#reading++
-    return () => {
-      this.#reading--
-      this.#maybeIdle()
-    }
-  }
-
-  /** Resolves when no large response is in flight, or after `graceMs`. */
-  async drain(graceMs: number): Promise<void> {
-    const timeout = new AbortController()
-    const timer = setTimeout(() => timeout.abort(), graceMs)
-    // Check again: a response briefly releases its memory between being read and being sent.
-    while (!this.isIdle && !timeout.signal.aborted) await this.#nextIdle(timeout.signal)
-    clearTimeout(timer)
-  }
-
-  /** Whether no large response holds memory or reads from the MVCC store. */
+  /** Whether no response holds memory. */
   get isIdle(): boolean {
-    return this.#bytes === 0 && this.#reading === 0
-  }
-
-  #nextIdle(timeout: AbortSignal): Promise<void> {
-    return new Promise((resolve) => {
-      this.#onIdle = resolve
-      timeout.addEventListener('abort', () => resolve(), { once: true })
-    })
-  }
-
-  #maybeIdle(): void {
-    if (this.isIdle) this.#onIdle?.()
+    return this.#bytes === 0
   }
 }
