@@ -7,7 +7,8 @@ type Next = (parts: readonly Part[] | RpcFailure) => void
 export class RelayedChunks implements ChunkedResponse {
   readonly length: number
   readonly #onClose: () => void
-  #chunks: Part[] = []
+  /** Oldest first. Each is passed on by itself, so that a stalled client's queue holds only one. */
+  readonly #chunks: (readonly Part[])[] = []
   /** The result after the last chunk: no parts, or a failure. Undefined while more may follow. */
   #ending: readonly Uint8Array[] | RpcFailure | undefined
   #next: Next | undefined
@@ -21,7 +22,7 @@ export class RelayedChunks implements ChunkedResponse {
 
   /** Takes over the parts of a chunk. */
   add(parts: readonly Part[]): void {
-    this.#chunks.push(...parts)
+    if (parts.length > 0) this.#chunks.push(parts)
     this.#deliver()
   }
 
@@ -46,17 +47,17 @@ export class RelayedChunks implements ChunkedResponse {
   close(): void {
     if (this.#ending === undefined) this.#onClose()
     this.#ending ??= []
-    releaseParts(this.#chunks.splice(0))
+    releaseParts(this.#chunks.splice(0).flat())
   }
 
   #deliver(): void {
     const next = this.#next
     if (next === undefined) return
-    const chunks = this.#chunks
-    if (chunks.length > 0) {
+    const chunk = this.#chunks.shift()
+    if (chunk !== undefined) {
       this.#next = undefined
-      this.#chunks = []
-      next(chunks)
+      next(chunk)
+      if (this.#chunks.length > 0) return
       const listener = this.#whenRead
       this.#whenRead = undefined
       listener?.()
