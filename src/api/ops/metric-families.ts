@@ -189,7 +189,7 @@ export const FAMILIES = {
     ['cause'],
   ),
   etcd_server_pressure_compaction_blocked: gauge(
-    "1 while such a compaction would free too little, because of 'live_data' or the 'retention'.",
+    "1 while such a compaction would free too little: 'live_data', 'retention' or 'tombstones'.",
     ['cause', 'reason'],
   ),
   etcd_cluster_version: gauge(
