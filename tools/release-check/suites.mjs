@@ -95,6 +95,13 @@ const STANDARD = [
     command: floods,
   },
   {
+    name: 'shutdown',
+    minutes: 3,
+    files: ['test/interop/api/graceful-shutdown/'],
+    needs: ['etcdctl'],
+    command: vitest('interop', 'test/interop/api/graceful-shutdown'),
+  },
+  {
     name: 'robustness-threads',
     minutes: 4,
     files: ['test/external/robustness', ...GO_SUITE_FILES],
