@@ -63,8 +63,9 @@ export interface AuthObserver {
 }
 
 /**
- * What a stream keeps of its user. Only the state that made it updates it. It does not refer to
- * that state, because a stream can outlive the state that a snapshot replaces.
+ * What a stream remembers about its user. Only the auth state that created the handle updates it.
+ * The handle does not refer to that state, because a stream can outlive a state that a snapshot has
+ * replaced.
  */
 export interface AccountHandle {
   passwordHash: string
@@ -153,9 +154,10 @@ export class V3AuthState implements AuthView {
   }
 
   /**
-   * This state's handle for an account that may be from before a snapshot; undefined if the user
-   * was deleted since. A snapshot does not record deletions, so another password hash counts as
-   * one, unless too few revisions have passed to delete and create a user.
+   * This state's handle for an account whose handle `known` may date from before a snapshot;
+   * undefined if the user has been deleted since. A snapshot does not record deletions, so a
+   * different password hash counts as a deletion, unless too few auth revisions have passed to
+   * delete and recreate a user.
    */
   followAccount(name: string, known: AccountHandle): AccountHandle | undefined {
     if (known.isDeleted) return undefined

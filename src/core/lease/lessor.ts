@@ -14,8 +14,9 @@ import {
 } from './limits.js'
 
 /**
- * If more than this share of all attached keys is detached at once, the others are attached again
- * instead. V8 copies a Map or a Set whenever it has halved, which takes up to 100 bytes per key.
+ * If more than this fraction of all attached keys is detached at once, the attachments are rebuilt
+ * from the remaining keys instead. V8 copies a Map or a Set whenever its size has halved, which
+ * takes up to 100 bytes per key.
  */
 const REBUILD_SHARE = 3 / 4
 

@@ -18,7 +18,10 @@ export interface Pin {
    * since the last `revokePins`, is waiting for the member, or has no observable progress.
    */
   client: 'active' | 'idle' | 'waiting' | 'unobserved' | undefined
-  /** Called while a compaction waits. True if the reader no longer waits for its client. */
+  /**
+   * Called while a compaction waits for this reader. Returns true if the reader will finish without
+   * waiting for its client.
+   */
   tryFinish?: () => boolean
 }
 

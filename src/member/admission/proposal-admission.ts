@@ -332,7 +332,8 @@ export class ProposalAdmission {
   #submitSome(): void {
     const { clock, leadership, node, snapshots, space } = this.#options
     if (leadership.leaderId === NO_MEMBER) return
-    // On a full disk, the snapshot may wait for the space that a deletion frees.
+    // On a full disk, proposals do not wait for the snapshot, because the snapshot may itself be
+    // waiting for the space that a deletion frees.
     if (snapshots?.isBehind === true && space?.checkRejectsGrowth() !== true) return
     if (this.#suspicion.isSuspected) {
       mark('member/leader-in-doubt')

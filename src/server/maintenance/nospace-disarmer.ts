@@ -15,7 +15,7 @@ export const NOSPACE_CHECK_MS = 1000
 const QUOTA_SHARE_MAX = 0.75
 /** How long that must hold before the alarm is disarmed, ms. */
 const DELAY_MS_MIN = 5000
-/** An alarm that returns within this time doubles the delay, up to this time, ms. */
+/** The maximum delay, ms. An alarm that returns within this time doubles the delay. */
 const DELAY_MS_MAX = 600_000
 const ALL_MEMBERS = memberId(0n)
 

@@ -8,7 +8,10 @@ import type { OpenHold } from '../../core/mvcc/rows.js'
  */
 export class ReadGate {
   readonly #defer: (task: () => void) => void
-  /** At most one per response in flight, oldest first, each with its `tryFinish`. */
+  /**
+   * The open holds, oldest first, each with its `tryFinish` callback. There is at most one per
+   * response in flight.
+   */
   readonly #holds = new Map<OpenHold, () => boolean>()
   #count = 0
   #onEnd: (() => void) | undefined
@@ -54,7 +57,10 @@ export class ReadGate {
     return hold
   }
 
-  /** From now on no hold delays closing, because the reader of a failed read never finishes. */
+  /**
+   * Call this after a read has failed. From then on no hold delays closing, because the reader of a
+   * failed read would never release its hold.
+   */
   onFailure(): void {
     this.#hasFailed = true
     if (this.#isClosed) this.close()

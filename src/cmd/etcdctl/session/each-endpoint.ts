@@ -108,7 +108,7 @@ export async function callerOf(
     try {
       return await anonymous.call(method, request, { timeoutMs, metadata: { token } })
     } catch (error) {
-      // It may have expired.
+      // The token may have expired.
       token = undefined
       throw error
     }

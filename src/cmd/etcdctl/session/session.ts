@@ -120,7 +120,8 @@ export class Session {
       const overrides = overridesOf(this.flags, fromVariables, this.environment)
       applyContext(this.flags, this.environment)
       await reportOverrides(this.console, command, overrides)
-      // The command does not go to the context's cluster, and must not say so.
+      // The command goes to another cluster than the context's, so its output must not name the
+      // context.
       if (overrides.some(({ isTarget }) => isTarget)) this.flags.give('context', '')
     }
     const context = this.flags.text('context')

@@ -168,7 +168,7 @@ export async function postLeaseBatch(
     const bytes = await requestFromAny(urls, request, options, leaseError)
     return new Map(decodeResponse(LeaseBatchResponse, bytes).leases.map(({ ID, TTL }) => [ID, TTL]))
   } catch (error) {
-    // Here, status 404 refers to the endpoint.
+    // Here, status 404 means that the leader lacks the endpoint, and not that a lease is missing.
     if (DaemonError.from(error).code === 'LEASE_NOT_FOUND') return 'unsupported'
     throw error
   }

@@ -23,11 +23,14 @@ export class PeerStatus {
   #hasLostStream = false
   /** The server implementation that the peer's last stream came from. */
   program: 'unknown' | 'etcd' | 'this' = 'unknown'
-  /** The version on its last stream, even a closed one, if that stream came from etcd. */
+  /** The version on the peer's last stream, even a closed one, if that stream came from etcd. */
   etcdVersion: string | undefined
   /** Whether its last stream said that it can receive a snapshot as segment files. */
   acceptsSegments = false
-  /** Whether its last stream failed to say that it sends its backend on request. */
+  /**
+   * Whether the peer's last stream lacked the header which announces that the peer sends its
+   * backend on request.
+   */
   ignoresBackendRequests = false
   /**
    * The version that the peer reported on a stream that is still open; undefined = it must be

@@ -32,7 +32,8 @@ export function* snapshotFrame(
     yield out.view()
     return
   }
-  // The data is the first field of the snapshot, so it goes between that field's length and rest.
+  // The data is the first field of the snapshot, so it goes between the snapshot's length and its
+  // other fields.
   const others = Message.encode({ ...message, snapshot: { data: NO_BYTES, metadata } })
   const reader = new Reader(others)
   for (let tag = reader.tag(); tag !== SNAPSHOT_TAG; tag = reader.tag())
