@@ -11,7 +11,10 @@ export interface ArchivePosition {
   readonly last: number
   /** Undefined if an earlier version wrote the file. */
   readonly clock: ClockMark | undefined
-  /** The lowest end of the WAL at a start since the chain was last compared with the location. */
+  /**
+   * The lowest last index that the WAL had at any start since the chain was last compared with the
+   * backup location.
+   */
   readonly logEnd?: number | undefined
 }
 

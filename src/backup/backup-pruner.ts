@@ -52,7 +52,10 @@ type TakeInventory = (isWanted: LogFilter) => Promise<Inventory>
 /** Deletes a member's backups: the expired ones, and others only in exchange for a new one. */
 export class BackupPruner {
   readonly #options: PrunerOptions
-  /** The free space that shows that the last deletion within the retention has helped, bytes. */
+  /**
+   * The free space, in bytes, that would show that the last deletion of a backup within the
+   * retention has returned space.
+   */
   #awaitedBytes = Number.NEGATIVE_INFINITY
   /** The removed members whose expired backups must stay. */
   readonly #keptMembers = new Set<string>()
@@ -77,7 +80,8 @@ export class BackupPruner {
         await this.#removeFilesOf(removed.member, takeInventory)
       else keptFrom = Math.min(keptFrom, removed.comparedFrom)
     }
-    // The entries after a snapshot that stays cannot expire, and are most of the archive.
+    // The entries after a retained snapshot cannot expire, and are most of the archive, so they
+    // need not be listed.
     const keptStores = byAge(stores, nowMs).slice(-retention)
     const kept = keptStores.flatMap(({ name }) => positionOf(name, files) ?? [])
     const { files: candidates, chain } = await takeInventory(
@@ -106,7 +110,8 @@ export class BackupPruner {
     }
     log.info('deleting the expired backups of a removed member', fields)
     const { stores, positions, logs, starts } = removed.files
-    // The proof is in the newest WAL archive files, so an interrupted deletion can be repeated.
+    // The newest WAL archive files go last. They prove that the backups may be deleted, so an
+    // interrupted deletion can be repeated.
     await this.#remove([...stores, ...positions, ...logs, ...starts].map(({ name }) => name))
   }
 
@@ -153,7 +158,8 @@ export class BackupPruner {
       if (freedBytes === 0 || freeBytes + spareBytes < neededBytes) break
       if (!(await this.#remove(this.#filesBeyond(kept - 1, inventory))).has(name)) break
       kept -= 1
-      // Other programs write to the disk too, so half of the size counts as proof.
+      // Other programs write to the disk too, so it is enough if half of the deleted size becomes
+      // free.
       this.#awaitedBytes = freeBytes + freedBytes / 2
       log.warn('the backup location is full; removed the oldest backup', {
         directory: target.displayName,

@@ -135,7 +135,7 @@ export class BackupScheduler {
   /** A restore has all writes before this time. */
   #recoveryPointMs = 0
   #failedMs = Number.NEGATIVE_INFINITY
-  /** When no space could be made for the WAL archive. */
+  /** The last time at which no space could be freed for the WAL archive. */
   #archiveFullMs = Number.NEGATIVE_INFINITY
   /** When a snapshot was last saved because backup files had been changed or removed. */
   #replacementMs = Number.NEGATIVE_INFINITY
@@ -281,7 +281,10 @@ export class BackupScheduler {
     return Math.min(this.#config.intervalMs, RETRY_DELAY_MS)
   }
 
-  /** Each retry follows the removal of a snapshot, which bounds the loop. */
+  /**
+   * Saves a snapshot if one is due. Each retry follows the removal of an older snapshot, which
+   * bounds the loop.
+   */
   async #makeSpaceForArchive(nowMs: number): Promise<void> {
     const { archive } = this.#dependencies
     if (archive === undefined || Math.abs(nowMs - this.#archiveFullMs) < this.#retryDelayMs) return
@@ -296,7 +299,10 @@ export class BackupScheduler {
     }
   }
 
-  /** Each retry follows the removal of a snapshot, which bounds the loop. */
+  /**
+   * Saves a snapshot if one is due. Each retry follows the removal of an older snapshot, which
+   * bounds the loop.
+   */
   async #saveIfDue(nowMs: number): Promise<SavedBackup | undefined> {
     for (;;) {
       try {
@@ -316,7 +322,8 @@ export class BackupScheduler {
     const ageMs = nowMs - this.#newestMs
     if (ageMs >= intervalMs || this.#coverage === 'other-recipients') return true
     if (this.#coverage === 'complete' || ageMs < this.#retryDelayMs) return false
-    // If a program keeps removing files, a snapshot for each would soon expire all older backups.
+    // If another program keeps removing backup files, a new snapshot after each removal would soon
+    // expire all older backups.
     return this.#coverage === 'gap' || Math.abs(nowMs - this.#replacementMs) >= intervalMs
   }
 

@@ -24,7 +24,10 @@ export interface RemovedMember {
   readonly comparedFrom: number
 }
 
-/** Finds them by name. Another cluster may use the same ids. */
+/**
+ * Finds the backups of the removed members by their file names. Another cluster may use the same
+ * member ids.
+ */
 export function removedMembersIn(
   all: BackupFiles,
   removedIds: readonly MemberId[],
@@ -66,7 +69,8 @@ export async function reasonToKeep(
   const { id, files } = removed
   if (removedMembersIn(all, [id]).length > 1) return 'several data directories have its member id'
   const [oldestMs, newestMs] = [files.stores[0]?.timeMs ?? 0, files.stores.at(-1)?.timeMs ?? 0]
-  // With equal settings, both periods are about equal.
+  // With equal retention settings, the period that the removed member's snapshots cover is about
+  // equal to the time since its last snapshot.
   if (newestMs - oldestMs > 2 * (nowMs - newestMs)) return 'it had a longer retention'
   const unproven = 'the WAL archive of this member does not prove that they belong to this cluster'
   const [ours] = findTimelines(all, new Map(), { member, chain })

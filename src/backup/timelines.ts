@@ -119,7 +119,8 @@ function recordedParent(
     const only = parents.length === 1 ? parents[0] : undefined
     const found = parents.find((other) => other.member === node.member) ?? only
     if (found !== undefined) {
-      // A gap is no fork: files that a crash kept out of the recorded position still count.
+      // A gap is not a fork, so the parent's files still count even if a crash kept them out of the
+      // recorded position.
       const seenEnd = hasGap ? (node.seen?.[found.key] ?? 0) : 0
       return { node: found, last: Math.max(at.last, seenEnd) }
     }

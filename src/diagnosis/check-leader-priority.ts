@@ -7,7 +7,10 @@ import type { MemberMetrics } from './member-metrics.js'
 import { etcdctl } from './suggestion.js'
 
 const REASONS = new Map<string, string>(Object.entries(PENDING_REASONS))
-/** These end by themselves, and the member could lead at once. */
+/**
+ * The reasons for a pending handover that end by themselves, while the preferred member is able to
+ * lead.
+ */
 const TEMPORARY = ['moved', 'stabilizing', 'backoff']
 
 /** A member's `--leader-priority`; undefined if it is down or has no such flag. */

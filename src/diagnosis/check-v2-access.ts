@@ -7,14 +7,20 @@ const remedy =
   'restart every member with --enable-v2=false (with --config-file: enable-v2: false), or ' +
   'enable v2 authentication and revoke the permissions of the role guest'
 
-/** The finding as one paragraph, for the places where authentication is enabled. */
+/**
+ * The finding as one paragraph, for the commands and views with which a user enables
+ * authentication.
+ */
 export const UNPROTECTED_V2_WARNING = `${what} To prevent that, ${remedy}.`
 
 /** Whether a member has v3 authentication enabled, but accepts anonymous v2 writes. */
 export const hasUnprotectedV2 = (metrics: MemberMetrics | undefined): boolean =>
   metrics?.value('etcd_server_v2_unprotected') === 1
 
-/** Only advice, because programs may rely on this default. */
+/**
+ * Reports an unprotected v2 API. The finding is only advice, because programs may rely on this
+ * default.
+ */
 export function checkV2Access({ observations }: Examination): readonly Finding[] {
   const names = observations.flatMap(({ name, metrics }) => (hasUnprotectedV2(metrics) ? name : []))
   return names.length === 0 ? [] : [{ severity: 'advice', about: listed(names), what, remedy }]

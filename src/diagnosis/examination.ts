@@ -64,7 +64,10 @@ export interface OtherCluster {
 export interface Examination {
   readonly observations: readonly Observation[]
   readonly alarms: readonly AlarmMember[]
-  /** How the members' data differs, as a clause. The console polls, so it does not compare. */
+  /**
+   * How the members' data differs, as a clause. The console never sets it, because it polls, and
+   * does not compare hashes.
+   */
   readonly dataDifference?: string | undefined
   /** The largest prefixes. Only surveyed if space is short. */
   readonly prefixes: readonly PrefixSize[]

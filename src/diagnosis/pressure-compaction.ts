@@ -31,7 +31,10 @@ const EXPLANATIONS: Readonly<Record<string, string>> = {
     'write.',
 }
 
-/** Why the member does not compact although it is short of this; undefined if nothing blocks it. */
+/**
+ * Why the member does not compact although it is short of quota or memory, as `cause` says;
+ * undefined if nothing blocks it.
+ */
 export function pressureObstacle(
   { metrics }: Observation,
   cause: 'quota' | 'memory',

@@ -17,7 +17,10 @@ const BACKLOG_ITERATIONS_MIN = 4
 export class AcceptBatcher {
   readonly #server: Server
   readonly #isAllowed: () => boolean
-  /** Replaced when they are closed, which disowns a duplicate that is still in flight. */
+  /**
+   * The duplicates of the listening descriptor. The array is replaced when they are closed, so that
+   * a duplicate that is still in flight is closed when it arrives.
+   */
   #duplicates: Handle[] = []
   /** Resolves when the duplicate that is in flight has arrived. */
   #inFlight: Promise<void> | undefined
@@ -56,7 +59,8 @@ export class AcceptBatcher {
     }
     this.#iterationCount++
     setImmediate(this.#review)
-    // Every descriptor has accepted, except for the newest, which has not been polled yet.
+    // The listener is saturated if every descriptor has accepted a connection, except for the
+    // newest, which has not been polled yet.
     const isSaturated = acceptedCount >= this.#duplicates.length
     if (isSaturated && this.#iterationCount >= BACKLOG_ITERATIONS_MIN) this.#addDuplicate()
   }

@@ -39,7 +39,10 @@ export interface ClientCallOptions {
 export interface ChannelCallOptions extends ClientCallOptions {
   /** Whether a unary request may then be sent again to another server. */
   readonly isIdempotent?: boolean
-  /** Tells the owner of a stream, and whether another server is available. May run repeatedly. */
+  /**
+   * Called if the server of a stream stops responding, with whether another server is available. It
+   * may be called repeatedly.
+   */
   readonly onSilent?: (hasAlternative: boolean) => void
 }
 

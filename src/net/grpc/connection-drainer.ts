@@ -9,8 +9,9 @@ export const NEW_CLIENT_HOLD_MS = 250
 export const HOLD_MS_MIN = 500
 export const HOLD_MS_MAX = 2000
 /**
- * How often in a row a client that sends nothing is drained, which takes about a minute. It may be
- * idle, or its other endpoints may be dead. If it has moved, the limit costs it one call a minute.
+ * How many times in a row a client that sends nothing is drained, which takes about a minute. The
+ * limit exists because the client may be idle, or its other endpoints may be dead. If the client
+ * has in fact moved, the limit costs it one call a minute.
  */
 export const SILENT_DRAINS_MAX = 32
 /** The fraction by which a hold may be shorter, so that it does not match a client's period. */
@@ -21,8 +22,10 @@ export const QUEUED_CALLS_MS = 2
 export const PINNED_TICKS = 60
 
 /**
- * `quorum`: an unhealthy server cannot serve it. `long-lived`: the same, and its call can stay open
- * indefinitely. `local`: its client needs this very server.
+ * What a request needs from the server.
+ * - `quorum`: an unhealthy server cannot serve the request.
+ * - `long-lived`: like `quorum`, and the call can stay open indefinitely.
+ * - `local`: the client needs this particular server.
  */
 export type RequestNeed = 'quorum' | 'long-lived' | 'local' | undefined
 

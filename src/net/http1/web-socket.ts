@@ -65,7 +65,10 @@ function loadLibrary(): NonNullable<typeof library> {
     override ping(): void {
       if (this.#deferred === undefined) super.ping()
     }
-    /** RFC 6455 allows one pong for several pings. `ws` disconnects if 60 are not `done`. */
+    /**
+     * RFC 6455 allows one pong for several pings. `ws` disconnects if `done` is outstanding for 60
+     * pongs.
+     */
     override pong(data?: unknown, mask?: boolean, done?: (error: Error) => void): void {
       if (this.#deferred === undefined) super.pong(data, mask, done)
       else {

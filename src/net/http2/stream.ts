@@ -357,7 +357,10 @@ export class Http2Stream {
     this.#sender.queuedBytes += part.length
   }
 
-  /** The last parts of the queue have to wait. Large ones have their own or a pooled buffer. */
+  /**
+   * Copies the last `count` parts of the queue, which have to wait, so that they retain no larger
+   * buffer. Large parts already have their own or a pooled buffer.
+   */
   #ownLast(count: number): void {
     const { output } = this.#sender
     if (output === undefined) return

@@ -7,7 +7,10 @@ import { HandshakeReads } from '../../runtime/handshake-reads.js'
  * sooner on a saturated member, but a write or a lease renewal waits for several iterations.
  */
 export const HANDSHAKE_STARTS_MAX = 4
-/** Connections that may wait for their handshake. The last would outwait gRPC's 20 s timeout. */
+/**
+ * Connections that may wait for their handshake. In a longer queue, the last would wait for more
+ * than gRPC's timeout of 20 s.
+ */
 export const HANDSHAKES_WAITING_MAX = 16_384
 /** What a waiting connection may send. A ClientHello has about 2 KiB. */
 export const WAITING_BYTES_MAX = 32 * 1024

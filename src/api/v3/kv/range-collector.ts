@@ -16,7 +16,10 @@ import { type ResponseMemoryBudget, SMALL_RESPONSE_BYTES } from './response-memo
 
 /** Key-values sorted per task, which takes less than a millisecond. */
 const SORTED_PER_TASK = 1000
-/** The objects that hold a sorted key-value, bytes. They outweigh a small one. */
+/**
+ * The memory of the objects that hold one sorted key-value, bytes. For a small key-value, that is
+ * more than its own size.
+ */
 const SORTED_OVERHEAD_BYTES = 256
 
 /** The result of a range, ready to be sent. */

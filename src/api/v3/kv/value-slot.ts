@@ -4,7 +4,10 @@ import type { ResponseMemoryBudget } from './response-memory-budget.js'
 
 /** Interval at which a large value's progress is checked, ms. */
 const PROGRESS_CHECK_MS = 1000
-/** A stalled client would otherwise delay other streams for as long as it stays connected. */
+/**
+ * A stream gives up its slot after this many checks without progress. A stalled client would
+ * otherwise delay other streams for as long as it stays connected.
+ */
 const IDLE_CHECKS_MAX = 10
 
 /**
@@ -15,7 +18,10 @@ export class ValueSlot {
   readonly #budget: ResponseMemoryBudget
   #release: (() => void) | undefined
   #cancelCheck: (() => void) | undefined
-  /** No holder has read for seconds. Once output exhausts the budget, the holders are reset. */
+  /**
+   * Whether this stream has stopped waiting for a slot, because no holder's client has read for
+   * seconds. Once unread output exhausts the budget, the streams of those holders are reset.
+   */
   #hasGivenUp = false
 
   constructor(budget: ResponseMemoryBudget) {

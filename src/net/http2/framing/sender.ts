@@ -32,7 +32,10 @@ const BLOCK_SPARE_BYTES = POOLED_SPARE_BYTES
 invariant(BLOCK_SPARE_BYTES >= FRAME_HEADER_BYTES + FRAME_BYTES_MAX, 'a block fits its last frame')
 /** Size of a block while output takes much memory, because a stalled socket keeps its block. */
 const SMALL_BLOCK_BYTES = POOLED_BYTES_MAX / 4
-/** How much more DATA other streams may send than the large responses that wait meanwhile. */
+/**
+ * By how many bytes of DATA the other streams may get ahead of the large responses that are
+ * waiting.
+ */
 const OVERTAKING_BYTES_MAX = 256 * 1024
 /** Payloads of at least this size are written to the socket without being copied. */
 const REFERENCED_BYTES_MIN = 4096
@@ -237,7 +240,8 @@ export class Sender implements Flushable {
   #maybeBeginBlock(): void {
     const { writer } = this
     const { socket } = this.#options
-    // Other streams may complete a write while they still refer to its bytes.
+    // Use blocks only with a real socket. Another kind of stream may report a write as complete
+    // while it still refers to the bytes.
     if (!(socket instanceof Socket)) return
     // With a tiny window, a full socket would collect many blocks that are almost empty.
     if (this.#lentCount > 0 && socket.writableLength > 0) return
