@@ -184,7 +184,11 @@ describe.each(['plain', 'TLS'] as const)('%s', (transport) => {
   )
 
   test('grpc-js works with large messages and many concurrent calls', async () => {
-    const client = echoClient(server.port, {}, isPlain ? undefined : channelWithCertificate())
+    const client = echoClient(
+      server.port,
+      SERVER_NAME,
+      isPlain ? undefined : channelWithCertificate(),
+    )
     const method = echoDefinition.Unary
     if (method === undefined) throw new Error('no such method')
     const call = (request: NoteValue): Promise<NoteValue> =>
@@ -206,6 +210,9 @@ describe.each(['plain', 'TLS'] as const)('%s', (transport) => {
   })
 })
 
+/** grpc-js would send the IP address as the TLS server name, which Node.js 26 rejects. */
+const SERVER_NAME = { 'grpc.ssl_target_name_override': 'localhost' }
+
 function channelWithCertificate(): ChannelCredentials {
   const [ca, key, cert] = [authority.caFile, files.keyFile, files.certFile].map((file) =>
     readFileSync(file),
@@ -218,7 +225,7 @@ test('a handler sees the common name of the client certificate', async () => {
     readFileSync(file, 'utf8'),
   )
   const server = await startEchoServer({}, { ca, key, cert })
-  const client = echoClient(server.port, {}, channelWithCertificate())
+  const client = echoClient(server.port, SERVER_NAME, channelWithCertificate())
   const method = echoDefinition.Unary
   await new Promise<void>((done, failed) => {
     client.makeUnaryRequest(
