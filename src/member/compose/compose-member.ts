@@ -129,7 +129,12 @@ export async function composeMember<Network extends PeerNetwork>(
     },
     installState: (snapshot, done) => {
       replaceEngine(engines, current().backend, snapshot.metadata.index, scheduler)
-        .then((fresh) => restore(fresh, snapshot))
+        .then((fresh) => {
+          // The old state and the new one together would need twice the memory.
+          current().state.store.discardIndex()
+          current().state.lessor.discard()
+          return restore(fresh, snapshot)
+        })
         .then(
           (restored) => done(undefined, restored),
           (error: unknown) => done(DaemonError.from(error), undefined),
