@@ -17,6 +17,7 @@ const smallMemory = vitest('memory', 'test/memory/small-memory.test.ts')
 const memory = (rounds) => `export MEMORY_CGROUP=required SMALL_MEMORY_ROUNDS=${rounds}
   SMALL_MEMORY_MEBIBYTES=128,256 SMALL_MEMORY_LOAD_MS=20000 ${smallMemory} &&
   SMALL_MEMORY_MEBIBYTES=256 SMALL_MEMORY_VALUE_BYTES=300000 ${smallMemory}`
+const fullRestarts = vitest('memory', 'test/memory/restart-when-full.test.ts')
 const floods = `MEMORY_CGROUP=required FLOOD_FACTOR=10 ${vitest('memory', 'test/memory/floods-in-little-memory.test.ts')}`
 /** Gives client threads to the members that the interop and memory tests start. */
 const THREADS = 'INTEROP_CLIENT_THREADS=2'
@@ -249,6 +250,15 @@ const OPTIONAL = [
     files: ['test/memory/small-memory.test.ts'],
     needs: MEMORY_CGROUP,
     command: memory(10),
+  },
+  {
+    name: 'full-restarts',
+    minutes: 20,
+    files: ['test/memory/restart-when-full'],
+    needs: MEMORY_CGROUP,
+    command: `export MEMORY_CGROUP=required
+      FULL_MEBIBYTES=512 FULL_SHAPES=all ${fullRestarts} &&
+      FULL_MEBIBYTES=1024 FULL_SHAPES=leased ${fullRestarts}`,
   },
   { name: 'fuzz-long', minutes: 20, files: FUZZ_FILES, command: fuzz(1_000_000) },
   {
