@@ -60,11 +60,13 @@ build_etcd() {
 [ -z "$mixed" ] || [ -x "$SUITE/etcd" ] || (build_etcd)
 run=$(mktemp -d "$HOME_OF_SUITE/run-XXXXXX")
 mkdir "$run/bin"
-# The suite gives its members none of this environment.
+# A wrapper sets the variable, because the suite chooses the environment of its members.
 if [ -n "$threads" ]; then
   printf '#!/bin/sh\nETCD_CLIENT_THREADS=%q exec %q "$@"\n' "$threads" "$server" >"$run/with-threads"
   server=$run/with-threads
   chmod +x "$server"
+  # Puts the server logs into the output, where each run must show that the threads started.
+  export EXPECT_DEBUG=true
 fi
 if [ -z "$mixed" ]; then
   report_as_3.6 "$server" "$run/bin/etcd"
