@@ -29,8 +29,8 @@ const environment = {
   MALLOC_MMAP_THRESHOLD_: '131072',
   NODE_OPTIONS: `--max-old-space-size=${MEBIBYTES / 2}`,
 }
-/** A known gap: a member keeps these in use while it builds their replacement from a snapshot. */
-const HELD_TWICE: readonly Shape[] = ['v2', 'users']
+/** A known gap: a member holds these, or part of them, while it builds a snapshot's state. */
+const HELD_TWICE: readonly Shape[] = ['v2', 'users', 'history']
 
 function chosenShapes(names = process.env.FULL_SHAPES): readonly Shape[] {
   if (names === undefined) return sampled(['leased', 'lease-per-key'])
