@@ -49,7 +49,7 @@ export interface MemberLifecycleOptions
   readonly admission: Pick<ProposalAdmission, 'expire'>
   readonly reads: Pick<LinearizableReads, 'areWaiting' | 'failAll' | 'tick'>
   readonly tenants: Pick<TenantRegistry, 'reload'>
-  readonly leases: Pick<LeaseKeeper, 'stop' | 'tick'>
+  readonly leases: Pick<LeaseKeeper, 'failForwarded' | 'stop' | 'suspendExpiry' | 'tick'>
   readonly deadMembers: Pick<DeadMembers, 'tick'> | undefined
   readonly promoter?: Pick<LearnerPromoter, 'tick'> | undefined
   readonly downgrades: Pick<DowngradeService, 'nextCheckMs' | 'tick'>
@@ -167,6 +167,7 @@ export class MemberLifecycle {
    */
   prepareStop(): void {
     this.#isStopping = true
+    this.#options.leases.suspendExpiry()
   }
 
   /**
@@ -203,6 +204,7 @@ export class MemberLifecycle {
   #failRequests(): void {
     this.#options.proposals.failAll('STOPPED')
     this.#options.reads.failAll('STOPPED')
+    this.#options.leases.failForwarded()
   }
 
   #close(done: () => void): void {

@@ -115,6 +115,11 @@ export class LeaseForwarder {
   /** Fails all pending and future requests. */
   stop(): void {
     this.#isStopped = true
+    this.failPending()
+  }
+
+  /** Fails the pending requests with STOPPED. */
+  failPending(): void {
     for (const request of this.#pending) {
       if (this.#remove(request)) request.done({ kind: 'failed', code: 'STOPPED' })
     }

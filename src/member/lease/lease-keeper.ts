@@ -46,7 +46,7 @@ export interface LeaseKeeperOptions
   readonly loop: Pick<RaftLoop, 'appliedIndex'>
   readonly admission: Pick<ProposalAdmission, 'proposeAsLeader'>
   readonly reads: Pick<LinearizableReads, 'confirmQuorum' | 'linearize'>
-  readonly forwarder: Pick<LeaseForwarder, 'keepAlive' | 'stop' | 'tick'>
+  readonly forwarder: Pick<LeaseForwarder, 'failPending' | 'keepAlive' | 'stop' | 'tick'>
 }
 
 /** The leader's lease work: revoking expired leases, writing checkpoints, and renewals. */
@@ -69,6 +69,7 @@ export class LeaseKeeper {
   expiredCount = 0
   /** How often this member has lost leadership. */
   #demotions = 0
+  #isExpirySuspended = false
 
   constructor(options: LeaseKeeperOptions) {
     this.#options = options
@@ -97,6 +98,7 @@ export class LeaseKeeper {
 
   /** Starts revoking expired leases, up to a limit per pass. */
   #revokeExpired(nowMs: number): void {
+    if (this.#isExpirySuspended) return
     const max = buggify('member/revoke-one') ? 1 : EXPIRED_PER_PASS_MAX
     const expired = this.#options.current.state.lessor.expired(nowMs, max)
     this.#hasMore = expired.length === max
@@ -289,6 +291,19 @@ export class LeaseKeeper {
       for (const done of dones) this.#options.forwarder.keepAlive(id, done)
     }
     this.#awaiting.clear()
+  }
+
+  /**
+   * Call this when a shutdown closes the client listeners: a client that knows only this member can
+   * no longer renew its lease. The next leader extends every lease anyway.
+   */
+  suspendExpiry(): void {
+    this.#isExpirySuspended = true
+  }
+
+  /** Fails the lease requests that wait for a leader with STOPPED. */
+  failForwarded(): void {
+    this.#options.forwarder.failPending()
   }
 
   /** Fails all waiting lease requests with STOPPED. */

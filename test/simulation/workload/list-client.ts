@@ -78,7 +78,9 @@ export class ListClient {
     const { nodes, options } = this.#context
     const holder = nodes.find(
       (node) =>
-        node.member && !servicesOf(node, node.member, options.responseBytesMax).budget.isIdle,
+        node.member &&
+        (node.member.store.openReadCount > 0 ||
+          !servicesOf(node, node.member, options.responseBytesMax).budget.isIdle),
     )
     return holder && `member ${holder.place} holds memory for a response that has ended`
   }
