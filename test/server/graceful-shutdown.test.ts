@@ -164,6 +164,28 @@ test('a client that has stalled does not prevent the shutdown, which logs a warn
   expect(warnings).toContain(TIMED_OUT)
 })
 
+test('a silent WebSocket and an unfinished watch request do not prolong the shutdown', async () => {
+  const { hostname, port } = new URL(etcd.clientUrl)
+  const key = 'Sec-WebSocket-Version: 13\r\nSec-WebSocket-Key: AAAAAAAAAAAAAAAAAAAAAA=='
+  const requests = [
+    `GET /v3/kv/range HTTP/1.1\r\nHost: a\r\nConnection: Upgrade\r\nUpgrade: websocket\r\n${key}\r\n\r\n`,
+    `POST /v3/watch HTTP/1.1\r\nHost: a\r\nContent-Length: 1000\r\n\r\n${JSON.stringify(WATCH)}\n`,
+  ]
+  const [webSocket] = await Promise.all(
+    requests.map(async (request) => {
+      const socket = createConnection(Number(port), hostname).on('error', ignore)
+      onTestFinished(() => void socket.destroy())
+      socket.write(request)
+      await once(socket, 'data')
+      return socket
+    }),
+  )
+  const ended = new Promise((resolve) => webSocket?.once('end', resolve))
+  await etcd.stop()
+  expect(warnings).not.toContain(TIMED_OUT)
+  await ended
+})
+
 test('a steady stream of new calls does not prolong the shutdown', async () => {
   const remote = connectClient({ endpoints: [etcd.clientUrl] })
   const embedded = etcd.client()

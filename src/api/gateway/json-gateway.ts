@@ -31,6 +31,7 @@ import { OpenCalls } from './open-calls.js'
 import { openApiDocument } from './openapi.js'
 import { METHOD_OF_PATH } from './paths.js'
 import { serveStream } from './streams.js'
+import { isOverWebSocket } from './web-socket-lines.js'
 
 export interface GatewayOptions {
   /** The methods that `channel` calls. */
@@ -130,7 +131,7 @@ export class Gateway {
       sendFailure(response, headers, { status: STATUS.UNIMPLEMENTED, message })
     } else {
       const { method } = route
-      if (method.isUnbounded === true || method.kind === 'bidi-stream')
+      if (method.isUnbounded === true || method.kind === 'bidi-stream' || isOverWebSocket(request))
         markUnbounded(response, () => isUnbounded(method, request))
       if (method.kind === 'unary') this.#unary(route, exchange)
       else this.#stream(route, exchange)
@@ -208,6 +209,10 @@ export class Gateway {
   #unary({ method, called }: Route, { request, response, headers }: Exchange): void {
     const { receiveBytesMax } = this.#options
     const { bodyBytesMax } = this
+    if (isOverWebSocket(request)) {
+      // A shutdown closes a WebSocket that has not sent its request.
+      this.#openCalls.begin(response).onabort = () => request.complete || response.destroy()
+    }
     readBody(request, bodyBytesMax, (body) => {
       const call = async (): Promise<void> => {
         if (body.kind === 'too-large') {
@@ -260,10 +265,15 @@ export class Gateway {
   }
 }
 
-/** Like `ServerCall.isUnbounded`. A request stream with a declared length ends by itself. */
-function isUnbounded(method: RpcMethod, { complete, headers }: IncomingMessage): boolean {
-  if (complete) return method.isUnbounded === true
-  return method.kind === 'bidi-stream' && headers['content-length'] === undefined
+/**
+ * Like `ServerCall.isUnbounded`. A WebSocket can stay silent forever, whereas a request stream with
+ * a declared length ends by itself.
+ */
+function isUnbounded(method: RpcMethod, request: IncomingMessage): boolean {
+  const { isUnbounded = false } = method
+  if (request.complete) return isUnbounded
+  if (isOverWebSocket(request)) return true
+  return method.kind === 'bidi-stream' && (isUnbounded || !('content-length' in request.headers))
 }
 
 /** Throws the error that a gRPC client gets for an oversized request. */

@@ -13,6 +13,9 @@ const BUFFERED_SHARE_MAX = 1 / 8
 /** For the in-memory connection of each WebSocket: the sizes of the stream's lines in transit. */
 export const lineSizes = new WeakMap<Duplex, number[]>()
 
+/** Whether a request relays the messages of a WebSocket. */
+export const isOverWebSocket = ({ socket }: IncomingMessage): boolean => lineSizes.has(socket)
+
 /**
  * Sends each line as one frame, because some clients parse each frame as JSON, and pauses the
  * response while the socket is congested. Only a unary response has no entry in `sizes`. Such a
