@@ -1,4 +1,4 @@
-import { realpathSync, rmdirSync, unlinkSync } from 'node:fs'
+import { existsSync, realpathSync, rmdirSync, unlinkSync } from 'node:fs'
 import { join } from 'node:path'
 import { isWalApart } from '../../join/removed-member-data.js'
 import { makeDurableDirectory } from '../../member/compose/durable-directory.js'
@@ -66,6 +66,21 @@ export class StartLock {
     }
     this.#files.set(real, file)
   }
+}
+
+/** Removes the lock files of a start that was interrupted, and a WAL directory that held only one. */
+export function removeAbandonedStartLocks(location: DataLocation): void {
+  const { dataDir, walDir } = location
+  const hasLockFile = (directory: string): boolean => existsSync(join(directory, START_LOCK_NAME))
+  const isWalDirLocked = isWalApart(location) && hasLockFile(walDir)
+  if (!isWalDirLocked && !hasLockFile(dataDir)) return
+  const lock = new StartLock(location)
+  try {
+    lock.acquire()
+  } finally {
+    lock.release()
+  }
+  if (isWalDirLocked) attempt(() => rmdirSync(walDir))
 }
 
 function attempt<Result>(work: () => Result): Result | undefined {

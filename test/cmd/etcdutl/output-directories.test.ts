@@ -4,6 +4,7 @@ import { existsSync, mkdirSync, readdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { makeDataDirectory } from '../../../src/cmd/etcdutl/datadir/new-directory.js'
+import { START_LOCK_NAME } from '../../../src/server/datadir/data-directory.js'
 import { createDirectory, startWith } from '../../config/every-flag/running.js'
 import { run, savedDatabase } from './offline.js'
 
@@ -25,6 +26,17 @@ test('a backup into a directory with a WAL leaves that WAL', async () => {
   const { err } = await run('backup', '--data-dir', dataDir, ...output)
   expect(readdirSync(walDir)).toEqual(before)
   expect(err).toContain('already contains a WAL')
+})
+
+test('the lock files of an interrupted start do not block a restore', async () => {
+  const { base, restore } = await setUp()
+  const [dataDir, walDir] = [join(base, 'output'), join(base, 'wal')]
+  for (const directory of [dataDir, walDir]) {
+    mkdirSync(directory)
+    writeFileSync(join(directory, START_LOCK_NAME), '')
+  }
+  expect(await restore(dataDir, '--wal-dir', walDir)).toMatchObject({ code: 0 })
+  expect(readdirSync(dataDir)).toEqual(['member'])
 })
 
 test('a failed run removes only its own files from the WAL directory', async () => {

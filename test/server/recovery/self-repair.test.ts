@@ -19,6 +19,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterEach, beforeEach, describe, expect, onTestFinished, test, vi } from 'vitest'
 import { SnapshotExchange } from '../../../src/member/snapshot/snapshot-exchange.js'
+import { START_LOCK_NAME } from '../../../src/server/datadir/data-directory.js'
 import type { Etcd, EtcdOptions } from '../../../src/server/etcd.js'
 import { BackendSnapshots } from '../../../src/store/backend/backend-snapshots.js'
 import { BackendView } from '../../../src/store/backend/backend-view.js'
@@ -271,7 +272,7 @@ describe('a member of a cluster', () => {
       listenClientUrls: a.clientUrls,
     })
     await hasLogged('waiting for a quorum')
-    expect(readdirSync(members.dataDir('a'))).toEqual(['member'])
+    expect(readdirSync(members.dataDir('a'))).toEqual(['member', START_LOCK_NAME])
     await start('b')
     await expectContents(await replacing, contents)
   })

@@ -19,6 +19,7 @@ import {
   BUMPED_REVISION_MAX,
   markedRevision,
 } from '../../../server/datadir/revision-limit.js'
+import { removeAbandonedStartLocks } from '../../../server/startup/start-lock.js'
 import { WalMetadata } from '../../../wire/disk-messages.js'
 import { ConfState } from '../../../wire/raftpb.js'
 import type { StoreAccess } from '../backend/file-lock.js'
@@ -92,6 +93,7 @@ async function membershipOf(options: RestoreOptions, log: Log): Promise<Membersh
 
 function assertFree({ dataDir, walDir }: RestoreOptions): void {
   removeIncomplete(dataDir)
+  removeAbandonedStartLocks({ disk: nodeDisk, dataDir, walDir })
   let isFree = !existsSync(dataDir)
   try {
     // A freshly formatted volume contains `lost+found`.
