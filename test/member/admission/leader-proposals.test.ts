@@ -31,6 +31,7 @@ function intakeOfLeader() {
     clock: { monotonicMs: () => 0, wallMs: () => 0 },
     requestIds: { next: () => requestId(++ids) },
     id: memberId(1n),
+    current: { state: { auth: { revision: 1 } } },
     leadership: { leaderId: memberId(1n) },
     proposals: new PendingProposals(),
     loop: { appliedIndex: logIndex(0), noteInput: () => undefined, poke: () => undefined },
