@@ -68,7 +68,10 @@ export class StartLock {
   }
 }
 
-/** Removes the lock files of a start that was interrupted, and a WAL directory that held only one. */
+/**
+ * Removes the lock files of an interrupted start, and a WAL directory that held nothing else.
+ * Throws RecoveryError IN_USE if that start is still running.
+ */
 export function removeAbandonedStartLocks(location: DataLocation): void {
   const { dataDir, walDir } = location
   const hasLockFile = (directory: string): boolean => existsSync(join(directory, START_LOCK_NAME))
