@@ -23,14 +23,20 @@ function textOf(path: string): string {
   }
 }
 
+/** The soft limits that `ulimit -d` and `ulimit -v` have set, bytes. */
+function resourceLimits(): number[] {
+  const lines = textOf('/proc/self/limits').matchAll(/^Max (?:data size|address space) +(\d+)/gm)
+  return Array.from(lines, ([, bytes]) => Number(bytes)).filter((bytes) => bytes > 0)
+}
+
 /**
- * The lowest memory limit of the process's container and its ancestors, bytes; infinite if there is
- * none. Never throws. `process.constrainedMemory()` cannot replace this function: it ignores the
- * ancestors, and takes a reservation for a limit.
+ * The lowest memory limit of the process, its container and the container's ancestors, bytes;
+ * infinite if there is none. Never throws. `process.constrainedMemory()` cannot replace this
+ * function: it ignores the ancestors, and takes a reservation for a limit.
  */
 export function containerLimitBytes(): number {
   try {
-    lastLimitBytes = cgroupLimitBytes()
+    lastLimitBytes = Math.min(cgroupLimitBytes(), ...resourceLimits())
   } catch {
     // No file descriptor is free.
   }

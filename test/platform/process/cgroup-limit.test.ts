@@ -1,5 +1,6 @@
 // Goal: the memory limit is the lowest of the process's cgroup and its visible ancestors.
 // Method: directory trees with the files of cgroup v1 and v2, in the kernel's formats.
+import { execFileSync } from 'node:child_process'
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { dirname, join, resolve } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
@@ -52,4 +53,11 @@ test.each<[title: string, groups: string, limits: Record<string, string>, expect
   write('proc/self/cgroup', groups)
   for (const [path, text] of Object.entries(limits)) write(`sys/fs/cgroup/${path}`, `${text}\n`)
   expect(cgroupLimitBytes(root)).toBe(expected)
+})
+
+test.runIf(process.platform === 'linux')("the limit of the process's data segment counts", () => {
+  const module = resolve(import.meta.dirname, '../../../dist/platform/process/cgroup-limit.js')
+  const program = `import('${module}').then((limit) => console.log(limit.containerLimitBytes()))`
+  const words = ['-c', 'ulimit -d 1000000 && exec "$0" -e "$1"', process.execPath, program]
+  expect(Number(execFileSync('sh', words))).toBe(Math.min(1_024_000_000, cgroupLimitBytes()))
 })
