@@ -23,7 +23,6 @@ export const ANONYMOUS: Caller = { username: '', authRevision: 0 }
 export interface GuardedState {
   readonly auth: V3AuthState
   readonly lessor: {
-    readonly isDiscarded?: boolean
     keysOf(id: LeaseId): readonly string[]
     /** Inclusive bounds on the lease's keys; undefined if it has none. */
     keySpan(id: LeaseId): { readonly first: string; readonly last: string } | undefined
@@ -212,8 +211,6 @@ function checkLease(
   access: AccessType,
 ): ErrorCode | undefined {
   if (auth.isAdmin(caller.username)) return undefined
-  // While a snapshot is installed, an open keep-alive stream can still send renewals.
-  if (lessor.isDiscarded) return 'STOPPED'
   const span = lessor.keySpan(id)
   if (span === undefined) return undefined
   const error = checkIdentity(auth, caller)

@@ -74,7 +74,6 @@ export class Lessor {
   #leaseOfKey = new Map<string, Lease>()
   readonly #deadlines: LeaseDeadlines
   #isPrimary = false
-  #isDiscarded = false
   #grantedCount = 0
   #revokedCount = 0
   #renewedCount = 0
@@ -296,17 +295,11 @@ export class Lessor {
     return this.#deadlines.dueCheckpoints(nowMs, max)
   }
 
-  /** Whether `discard` was called. The lessor then cannot tell which leases and keys exist. */
-  get isDiscarded(): boolean {
-    return this.#isDiscarded
-  }
-
   /** Releases the memory of a lessor that is being replaced, and demotes the lessor. */
   discard(): void {
     this.demote()
     this.#leases.clear()
     this.#leaseOfKey.clear()
-    this.#isDiscarded = true
   }
 
   /** Adds a lease of bucket `lease`, before any promotion. The MVCC store attaches its keys. */

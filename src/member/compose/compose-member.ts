@@ -131,8 +131,11 @@ export async function composeMember<Network extends PeerNetwork>(
       replaceEngine(engines, current().backend, snapshot.metadata.index, scheduler)
         .then((fresh) => {
           // The old state and the new one together would need twice the memory.
-          current().state.store.discardIndex()
-          current().state.lessor.discard()
+          const { auth, lessor, store } = current().state
+          store.discardIndex()
+          // Open keep-alive streams continue meanwhile, and their permission check needs the keys
+          // of each lease.
+          if (!auth.isEnabled) lessor.discard()
           return restore(fresh, snapshot)
         })
         .then(

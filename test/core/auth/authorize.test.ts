@@ -139,16 +139,6 @@ test('a query requires read permission for its whole range', () => {
   )
 })
 
-test('a discarded lessor does not make a lease look as if it had no keys', () => {
-  const lessor = new Lessor({ minimumTtl: 1 })
-  lessor.grant(LEASE, 60, 0)
-  lessor.attach(LEASE, 'b')
-  state = { auth: state.auth, lessor }
-  lessor.discard()
-  const renewal = told({ operation: 'leaseKeepAlive', request: { ID: LEASE } })
-  expect([renewal, lessor.attachedKeyCount]).toEqual(['ok STOPPED STOPPED USER_EMPTY', 0])
-})
-
 test('revoking a lease requires write permission for its keys, also in a Raft entry', () => {
   const key = new Uint8Array([98])
   state.auth.grantPermission({ name: 'r', perm: { permType: 'READ', key, rangeEnd } })
