@@ -250,6 +250,7 @@ export function assembleMember(options: MemberOptions): MemberParts {
   const compactor = new Compactor({
     clock,
     log,
+    memoryBudget: options.memoryBudget,
     observer,
     scheduler,
     settings,

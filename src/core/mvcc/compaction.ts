@@ -1,7 +1,7 @@
 import { failpoint } from '../../base/fault-injection/failpoints.js'
 import { hashRows, type KeyValueHash } from './hash-kv.js'
 import { encodeRowKey } from './row-key.js'
-import type { StoreState } from './store-state.js'
+import type { RevokedReaders, StoreState } from './store-state.js'
 
 const SCHEDULED = 'scheduledCompactRev'
 const FINISHED = 'finishedCompactRev'
@@ -128,7 +128,7 @@ export class Compaction {
   }
 
   /** See `MvccStore.revokeHolds`. */
-  revokeHolds(which: 'idle' | 'all'): number {
+  revokeHolds(which: RevokedReaders): number {
     return this.#state.revokePins(this.#blockedMain || this.#nextMain, which)
   }
 

@@ -30,7 +30,7 @@ import type { RestoreTarget, Row, RowStore } from './rows.js'
 import { STORE_CLOSED } from './store-closed.js'
 import type { StoreCounts } from './store-counts.js'
 import type { StoreEvent } from './store-event.js'
-import { NEVER_COMPACTED, StoreState } from './store-state.js'
+import { NEVER_COMPACTED, type RevokedReaders, StoreState } from './store-state.js'
 import { readStoredMetadata } from './stored-key-value.js'
 import { LeasedKeys } from './txn/leased-keys.js'
 import { PreparedComparisons } from './txn/prepared-comparisons.js'
@@ -245,7 +245,7 @@ export class MvccStore implements RestoreTarget {
    * those without progress since the last call. Their reads fail with COMPACTED. Returns their
    * number.
    */
-  revokeHolds(which: 'idle' | 'all'): number {
+  revokeHolds(which: RevokedReaders): number {
     return this.#compaction.revokeHolds(which)
   }
 

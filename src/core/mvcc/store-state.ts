@@ -15,15 +15,20 @@ export interface Pin {
   readonly keepsEvents: boolean
   /**
    * Undefined while the member sets the pace of the read. Otherwise, whether the client has read
-   * since the last `revokePins`, is waiting for the member, or has no observable progress.
+   * since the last `revokePins`, or is waiting for the member.
    */
-  client: 'active' | 'idle' | 'waiting' | 'unobserved' | undefined
+  client: 'active' | 'idle' | 'waiting' | undefined
+  /** Whether the reader sends a response, rather than the events of a watcher. */
+  isResponse?: boolean
   /**
    * Called while a compaction waits for this reader. Returns true if the reader will finish without
    * waiting for its client.
    */
   tryFinish?: () => boolean
 }
+
+/** The client-paced readers to end. `idle` includes the responses that show no progress. */
+export type RevokedReaders = 'idle-watchers' | 'idle' | 'all'
 
 /** State shared by the parts of the MVCC store. Internal to src/core/mvcc. */
 export class StoreState {
@@ -93,11 +98,12 @@ export class StoreState {
   }
 
   /** Removes pins of client-paced reads that block a compaction at `main`. Returns their number. */
-  revokePins(main: number, which: 'idle' | 'all'): number {
+  revokePins(main: number, which: RevokedReaders): number {
     const before = this.#pins.size
     for (const pin of this.#pins) {
       if (pin.client === undefined || pin.above >= main || pin.tryFinish?.() === true) continue
-      if (which === 'all' || pin.client === 'idle') this.#pins.delete(pin)
+      const isIdle = pin.client === 'idle' && (which === 'idle' || pin.isResponse !== true)
+      if (which === 'all' || isIdle) this.#pins.delete(pin)
       else if (pin.client === 'active') pin.client = 'idle'
     }
     return before - this.#pins.size

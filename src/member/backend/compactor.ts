@@ -1,6 +1,7 @@
 import { buggify } from '../../base/fault-injection/buggify.js'
 import type { Revision } from '../../base/ids.js'
 import type { MvccStore } from '../../core/mvcc/mvcc-store.js'
+import { quotaUsedBytes } from '../admission/quota.js'
 import type { CurrentState } from '../current-state.js'
 import type { MemberOptions } from '../member-options.js'
 import type { LogMessages } from '../observe/log-messages.js'
@@ -10,6 +11,8 @@ import type { SnapshotExchange } from '../snapshot/snapshot-exchange.js'
 const IDLE_READER_MS = 1000
 /** A compaction waits at most this long for clients that read slowly, ms. */
 const SLOW_READER_MS = 30_000
+/** Above this share of the quota, waiting that long could make the member reject writes. */
+const URGENT_QUOTA_SHARE = 0.85
 /**
  * To keep up with writes, a compaction batch grows by this many rows for each row that was written
  * since the previous batch.
@@ -24,7 +27,10 @@ interface Waiter {
 }
 
 export interface CompactorOptions
-  extends Pick<MemberOptions, 'clock' | 'log' | 'observer' | 'scheduler' | 'settings'> {
+  extends Pick<
+    MemberOptions,
+    'clock' | 'log' | 'memoryBudget' | 'observer' | 'scheduler' | 'settings'
+  > {
   readonly current: Pick<CurrentState, 'state'>
   readonly events: Pick<LogMessages, 'compacted'>
   readonly exchange: Pick<SnapshotExchange, 'isReplacing'>
@@ -116,12 +122,23 @@ export class Compactor {
     this.#startedMs = undefined
   }
 
+  /** Whether the member rejects writes, or soon will, until a compaction has freed rows. */
+  get #isUrgent(): boolean {
+    const { current, memoryBudget, settings } = this.#options
+    return (
+      memoryBudget?.isShortOfMemory === true ||
+      current.state.alarms.isActive('NOSPACE') ||
+      quotaUsedBytes(current.state, settings) > settings.quotaBytes * URGENT_QUOTA_SHARE
+    )
+  }
+
   /** Keeps a client that does not read its response from blocking the compaction. */
   #revokeStalledReads(store: MvccStore, nowMs: number): void {
     this.#blocked ??= { sinceMs: nowMs, checkedMs: Number.NEGATIVE_INFINITY }
     if (nowMs - this.#blocked.checkedMs < IDLE_READER_MS) return
     this.#blocked.checkedMs = nowMs
-    const count = store.revokeHolds(nowMs - this.#blocked.sinceMs < SLOW_READER_MS ? 'idle' : 'all')
+    const idle = this.#isUrgent ? 'idle' : 'idle-watchers'
+    const count = store.revokeHolds(nowMs - this.#blocked.sinceMs < SLOW_READER_MS ? idle : 'all')
     if (count === 0) return
     this.#options.log.warn('aborted responses to slow clients, which blocked a compaction', {
       responses: count,

@@ -17,6 +17,8 @@ interface ChunkedMessageOptions {
   /** The fields that the audit log and captures read. */
   readonly header: ResponseHeader | undefined
   readonly succeeded?: boolean | undefined
+  /** Called before each chunk is produced. */
+  readonly onProgress?: () => void
   readonly onClosed?: () => void
   /** For a write: turns the cause of a failure into an error that the client does not retry. */
   readonly explain?: ((cause: RpcFailure) => RpcFailure) | undefined
@@ -50,13 +52,14 @@ export class ChunkedMessage implements ChunkedResponse {
   }
 
   next(done: (parts: readonly Part[] | RpcFailure) => void): void {
-    const { slots, client, explain } = this.#options
+    const { slots, client, explain, onProgress } = this.#options
     if (this.#releaseSlot === undefined) {
       this.#releaseSlot = slots.acquire(client, (failure) =>
         failure === undefined ? this.next(done) : done(explain?.(NO_SLOT) ?? failure),
       )
       return
     }
+    onProgress?.()
     const endChunk = slots.beginChunk()
     const deliver: typeof done = (parts) => {
       endChunk()

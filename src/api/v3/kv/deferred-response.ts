@@ -65,12 +65,13 @@ export function completeResponse(
     const isBuffered = [...results.values()].every(({ buffered }) => buffered !== undefined)
     if (isBuffered) hold.release()
     const segments = responseSegments(response, header, results)
-    hold.onResponseBegun()
+    hold.onResponseProgress()
     const message = new ChunkedMessage(segments, {
       slots: context.responseBudget.sendSlots,
       client: clientOf(context, call),
       header,
       succeeded: 'succeeded' in response ? response.succeeded : undefined,
+      onProgress: () => hold.onResponseProgress(),
       onClosed: () => hold.release(),
       explain,
     })

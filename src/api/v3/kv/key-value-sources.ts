@@ -64,6 +64,7 @@ export function storedKeyValues(
       reader.defer(() => done([]))
       return
     }
+    cursor.hold.onResponseProgress()
     reader.nextFields({ field, returnedMax: left }, (chunk) => {
       if ('status' in chunk) {
         close()

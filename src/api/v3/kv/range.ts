@@ -135,7 +135,7 @@ function readInChunks(context: ServiceContext, range: RangeCall): void {
       source.close()
       call.reply({ header, kvs, more, count })
     } else {
-      cursor.hold.onResponseBegun()
+      cursor.hold.onResponseProgress()
       call.reply(chunkedRange(context, call, { header, more, count }, source))
     }
     member.rangeServed(request, query, startedMs, {

@@ -30,11 +30,12 @@ export class CompactionHold {
   }
 
   /**
-   * Like `onClientProgress`, for a response whose client never counts as idle. Socket buffers and
-   * flow-control windows hide the progress of a slow client for many seconds.
+   * Like `onClientProgress`, for a response. Socket buffers and flow-control windows hide the
+   * progress of a slow client for many seconds, so a response that seems idle may not be.
    */
-  onResponseBegun(): void {
-    if (this.#pin !== undefined) this.#pin.client = 'unobserved'
+  onResponseProgress(): void {
+    this.onClientProgress()
+    if (this.#pin !== undefined) this.#pin.isResponse = true
   }
 
   /** Calls `tryFinish` while a compaction waits. The hold is not revoked if it returns true. */

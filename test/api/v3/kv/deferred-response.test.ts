@@ -224,6 +224,21 @@ test.each([
   expect(await readAll(chunks)).toEqual({ status, message: expect.stringContaining('compacted') })
 })
 
+test('a compaction does not wait 30 s for a stalled list while writes are rejected', async () => {
+  const { member, advance } = gateway.local
+  const chunks = await openChunks(RANGE.path, rpc.RangeRequest.encode(ALL))
+  const checks = vi.spyOn(member.store, 'revokeHolds')
+  await compactAll()
+  member.raiseNoSpace()
+  await worksUntil('the alarm', () => member.alarms.isActive('NOSPACE'))
+  await worksUntil('the compaction', () => {
+    advance(100)
+    return !member.store.isCompacting
+  })
+  expect(checks).not.toHaveBeenCalledWith('all')
+  expect(await readAll(chunks)).toMatchObject({ message: expect.stringContaining('compacted') })
+})
+
 test('a compaction waits for a client that keeps reading, but not forever', async () => {
   const { member, advance } = gateway.local
   const request = rpc.TxnRequest.encode({ success: Array.from({ length: 20 }, () => rangeOp()) })

@@ -98,7 +98,7 @@ test('a paused list that does not fit alongside another one reads ahead when tha
   const [first, second] = [await pausedList(listed), await pausedList(listed)]
   listed.put(0, 10)
   store.compact(store.currentRevision)
-  expect([store.revokeHolds('idle'), store.revokeHolds('idle')]).toEqual([0, 0])
+  for (let check = 0; check < 2; check++) expect(store.revokeHolds('idle-watchers')).toBe(0)
   expect(await first.rest()).toBe('intact')
   await rewriteAndCompact(listed)
   expect(await second.rest()).toBe('intact')

@@ -60,7 +60,7 @@ test('only holds whose client sets the pace are revoked, and idle ones first', a
 test('a hold that blocks only a newer compaction is not revoked for the older one', async () => {
   const store = await filled()
   const [older, newer] = [store.hold(2), store.hold(3)]
-  for (const hold of [older, newer]) hold.onResponseBegun()
+  for (const hold of [older, newer]) hold.onResponseProgress()
   store.compact(3)
   expect(store.compactSome(10)).toBe('waiting')
   store.compact(4)
