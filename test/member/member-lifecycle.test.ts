@@ -50,7 +50,7 @@ test('a stop transfers leadership, drains requests, and closes the WAL before th
       transfer: { beforeStop: note('hand over') },
       drain: { finish: note('finish') },
       compactor: { stop: () => undefined },
-      leases: { stop: () => undefined },
+      leases: { failForwarded: () => undefined, stop: () => undefined },
       proposals: { failAll: note('refuse proposals') },
       reads: { failAll: note('refuse reads') },
       loop: { writeDeferred: note('write the log'), stop: note('end the loop') },

@@ -11,7 +11,6 @@ import {
   type GuardedState,
 } from '../../../src/core/auth/authorize.js'
 import { V3AuthState } from '../../../src/core/auth/v3-auth-state.js'
-import { Lessor } from '../../../src/core/lease/lessor.js'
 import { type Operation, openOperation, type V3Request } from '../../../src/wire/raft-envelope.js'
 import * as rpc from '../../../src/wire/rpc.js'
 
