@@ -101,7 +101,8 @@ describe('a full backend', () => {
     onTestFinished(() => member.stop())
     const operator = new Operator(['--endpoints', member.url])
     for (const key of keys(8, (at) => `k${at % keyCount}`)) await operator.ctl('put', key, VALUE)
-    expect((await found(operator, /NOSPACE/)).remedy).toContain(advice)
+    // Until the member has next checked its history, the advice is to run doctor again.
+    await expect.poll(async () => (await found(operator, /NOSPACE/)).remedy).toContain(advice)
     Object.assign(options, after)
     await member.restart()
     await found(operator, /There is space again/)
