@@ -24,6 +24,11 @@ interface StreamedRange {
   readonly latency: StreamLatency
 }
 
+/**
+ * A stream repeats its ReadIndex request after at most this many changes of the leader. Go's client
+ * retries a Range after that failure, but never a RangeStream.
+ */
+const LEADER_CHANGES_MAX = 3
 /** Most key-values in the first message, as in etcd. */
 const FIRST_KVS = 10
 /** The field number of `range_response` in a RangeStreamResponse. */
@@ -54,14 +59,18 @@ export function rangeStreamMethod(context: ServiceContext): RpcMethod {
       const range = { request: copy, latency: new StreamLatency(context.member) }
       if (request.serializable) streamInSlot(context, range, call)
       else {
+        let retriesLeft = LEADER_CHANGES_MAX
+        const linearize = (): void =>
+          linearizeRead(context, onLinearized, undefined, copy.key.length + copy.rangeEnd.length)
         const onLinearized = (failure: ErrorCode | undefined): void => {
           if (failure === undefined) streamInSlot(context, range, call)
+          else if (failure === 'LEADER_CHANGED' && retriesLeft-- > 0) linearize()
           else {
             call.fail(failureOf(failure))
             range.latency.failed()
           }
         }
-        linearizeRead(context, onLinearized, undefined, copy.key.length + copy.rangeEnd.length)
+        linearize()
       }
     },
   )

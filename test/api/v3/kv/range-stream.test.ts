@@ -263,3 +263,20 @@ test.each([
   await second.readAll()
   expect([second.keys.length, second.ending]).toEqual([1, 'ended'])
 })
+
+test.each([
+  [1, 'ended'],
+  [100, 'etcdserver: leader changed'],
+])('after %i changes of the leader, a linearizable stream ends with "%s"', async (count, ending) => {
+  let changesLeft = count
+  const member = {
+    nowMs: () => 0,
+    rangeServed: () => undefined,
+    readEnded: () => undefined,
+    linearize: (done: (failure?: string) => void) =>
+      done(changesLeft-- > 0 ? 'LEADER_CHANGED' : undefined),
+  }
+  const call = open(await filled(), { serializable: false }, undefined, member)
+  await call.readAll()
+  expect(call.ending).toBe(ending)
+})
