@@ -1,7 +1,7 @@
 import type { Examination } from './examination.js'
 import type { Finding } from './finding.js'
 
-/** From this utilization on, requests queue in front of the main thread. */
+/** From this utilization on, requests queue for the main thread. */
 const SATURATED_UTILIZATION = 0.85
 
 /** Suggests client threads to the members that need them, and have the resources for them. */

@@ -28,7 +28,7 @@ async function findingsOf({ running = 0, automatic = 2, samples = 30, isIdle = f
   return checkClientThreads(optionsWith<Examination>({ observations: observations as never }))
 }
 
-test('a saturated member with free cores is told to use client threads', async () => {
+test('doctor suggests client threads for a saturated member with free cores', async () => {
   const remedy = expect.stringMatching(/--client-threads=-1.* 2 other threads/)
   expect(await findingsOf({})).toMatchObject([{ severity: 'advice', about: 'm1', remedy }])
 })
