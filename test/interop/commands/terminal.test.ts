@@ -114,7 +114,8 @@ describeWith(['daemon', 'tmux', 'zsh', 'fish'], 'at a terminal', () => {
     terminal.line('hidden')
     expect(await terminal.shows(/User bob created/)).not.toContain('hidden')
     terminal.line('clear; etcdctl user passwd bob')
-    await terminal.shows(/Password of bob:$/m)
+    // The whole screen, because it holds the same prompt of the previous command until it is cleared.
+    await terminal.shows(/^Password of bob:$/)
     terminal.keys('C-c')
     await terminal.shows(/Password of bob:\s+\$$/)
     terminal.line('echo code $?')
