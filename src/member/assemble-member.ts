@@ -251,12 +251,15 @@ export function assembleMember(options: MemberOptions): MemberParts {
     clock,
     log,
     memoryBudget: options.memoryBudget,
+    memoryUsedShare: options.memoryUsedShare,
     observer,
     scheduler,
     settings,
     current,
     events,
     exchange,
+    space,
+    tenantMetrics: () => tenants.active?.figures ?? [],
   })
   const maintenance = new BackendMaintenance({
     clock,

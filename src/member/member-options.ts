@@ -31,6 +31,8 @@ export interface SharedPorts {
   readonly passwords: Passwords
   /** Whether a write of this size must be rejected because memory is low. */
   readonly isShortOfMemory?: ((bytes: number) => boolean) | undefined
+  /** The memory use as a fraction of the memory use at which writes are rejected. */
+  readonly memoryUsedShare?: (() => number) | undefined
   /** The memory that the member may hold on behalf of its clients. Default: unlimited. */
   readonly memoryBudget?: MemoryBudget | undefined
   readonly observer?: MemberObserver | undefined

@@ -332,6 +332,27 @@ describe('Reads', () => {
 })
 
 describe('Compactor', () => {
+  test('aborts a stalled list early if the disk is nearly full', () => {
+    const scheduler = new ManualScheduler()
+    const revoked: string[] = []
+    const store = {
+      isCompacting: true,
+      compactSome: () => 'waiting',
+      revokeHolds: (which: string) => revoked.push(which) && 0,
+    }
+    const options = optionsWith<CompactorOptions>({
+      scheduler,
+      exchange: {},
+      settings: {},
+      clock: { monotonicMs: () => 0 },
+      current: { state: { store } },
+      space: { isLow: true },
+    })
+    new Compactor(options).poke()
+    scheduler.runLater()
+    expect(revoked).toEqual(['idle'])
+  })
+
   test('frees rows in batches with pauses, and notifies waiters', () => {
     const scheduler = new ManualScheduler()
     const slices: number[] = []

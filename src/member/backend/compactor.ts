@@ -3,16 +3,18 @@ import type { Revision } from '../../base/ids.js'
 import type { MvccStore } from '../../core/mvcc/mvcc-store.js'
 import { quotaUsedBytes } from '../admission/quota.js'
 import type { CurrentState } from '../current-state.js'
+import type { SpaceMonitor } from '../health/space-monitor.js'
 import type { MemberOptions } from '../member-options.js'
 import type { LogMessages } from '../observe/log-messages.js'
 import type { SnapshotExchange } from '../snapshot/snapshot-exchange.js'
+import type { TenantMetrics } from '../tenants/tenants.js'
 
 /** A compaction waits at least this long for a client that has stopped reading a response, ms. */
 const IDLE_READER_MS = 1000
 /** A compaction waits at most this long for clients that read slowly, ms. */
 const SLOW_READER_MS = 30_000
-/** Above this share of the quota, waiting that long could make the member reject writes. */
-const URGENT_QUOTA_SHARE = 0.85
+/** Above this fraction of a limit, waiting that long could make the member reject writes. */
+const URGENT_SHARE = 0.85
 /**
  * To keep up with writes, a compaction batch grows by this many rows for each row that was written
  * since the previous batch.
@@ -29,14 +31,19 @@ interface Waiter {
 export interface CompactorOptions
   extends Pick<
     MemberOptions,
-    'clock' | 'log' | 'memoryBudget' | 'observer' | 'scheduler' | 'settings'
+    'clock' | 'log' | 'memoryBudget' | 'memoryUsedShare' | 'observer' | 'scheduler' | 'settings'
   > {
   readonly current: Pick<CurrentState, 'state'>
   readonly events: Pick<LogMessages, 'compacted'>
   readonly exchange: Pick<SnapshotExchange, 'isReplacing'>
+  readonly space?: Pick<SpaceMonitor, 'isLow'> | undefined
+  readonly tenantMetrics: () => readonly TenantMetrics[]
 }
 
 const writtenRowCount = (store: MvccStore): number => store.revisionCount + store.freedRowCount
+
+const isHistoryNearlyFull = ({ historyBytes, tenant }: TenantMetrics): boolean =>
+  historyBytes > (tenant.limits.maxHistoryBytes ?? Number.POSITIVE_INFINITY) * URGENT_SHARE
 
 /** Runs MVCC compactions in batches between other work, and reports their completion. */
 export class Compactor {
@@ -124,11 +131,14 @@ export class Compactor {
 
   /** Whether the member rejects writes, or soon will, until a compaction has freed rows. */
   get #isUrgent(): boolean {
-    const { current, memoryBudget, settings } = this.#options
+    const { current, memoryBudget, memoryUsedShare, settings, space, tenantMetrics } = this.#options
     return (
+      space?.isLow === true ||
       memoryBudget?.isShortOfMemory === true ||
+      (memoryUsedShare?.() ?? 0) > URGENT_SHARE ||
       current.state.alarms.isActive('NOSPACE') ||
-      quotaUsedBytes(current.state, settings) > settings.quotaBytes * URGENT_QUOTA_SHARE
+      quotaUsedBytes(current.state, settings) > settings.quotaBytes * URGENT_SHARE ||
+      tenantMetrics().some(isHistoryNearlyFull)
     )
   }
 

@@ -15,7 +15,10 @@ const LIMIT_CHECK_MS = 1000
 /** Starts to sample memory use, and returns the member's settings for the memory limit. */
 export function watchMemory(
   server: ServerParts,
-): Pick<StartupContext, 'memory' | 'isShortOfMemory' | 'collectBeforeAllocating'> {
+): Pick<
+  StartupContext,
+  'memory' | 'isShortOfMemory' | 'memoryUsedShare' | 'collectBeforeAllocating'
+> {
   const budget = server.memoryBudget
   // Startup can fail before a later phase stops the timers.
   server.closers.add('memory checks', () => server.timers.close())
@@ -63,6 +66,7 @@ export function watchMemory(
   return {
     memory: cacheSizes(limitBytes),
     isShortOfMemory: (bytes) => guard.shouldReject(bytes),
+    memoryUsedShare: () => guard.usedShare,
     ...(limitBytes !== undefined && {
       collectBeforeAllocating: (bytes) => collector.collectBeforeAllocating(bytes),
     }),

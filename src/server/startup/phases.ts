@@ -81,6 +81,7 @@ export interface StartupContext {
   readonly memory: CacheSizes | undefined
   readonly memoryBudget: MemoryBudget
   readonly isShortOfMemory: (bytes: number) => boolean
+  readonly memoryUsedShare: () => number
   readonly collectBeforeAllocating?: (bytes: number) => void
   /** Publishes this member's bootstrap status on its peer port, for the other initial members. */
   readonly publishBootstrapStatus: (status: string) => void
@@ -272,6 +273,7 @@ export async function restoreMember(
       ports: {
         memoryBudget: context.memoryBudget,
         isShortOfMemory: context.isShortOfMemory,
+        memoryUsedShare: context.memoryUsedShare,
         collectBeforeAllocating: context.collectBeforeAllocating,
         engines,
         snapshotFiles: context.snapshots,
