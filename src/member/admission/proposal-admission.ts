@@ -212,15 +212,17 @@ export class ProposalAdmission {
       const isLimited = growsLargeAuthState(operation, current.state.auth.revision)
       return isLimited && isShortOfMemory?.(encoded.length) === true ? 'TOO_MANY_REQUESTS' : 'admit'
     }
+    const isShortOfSpace = space?.checkRejectsGrowth() === true
     const verdict = admissionVerdict(operation, encoded, {
-      isShortOfMemory:
-        isShortOfMemory?.(encoded.length) === true &&
-        !isUnblockingWrite(operation, encoded, {
-          pendingCount: proposals.count,
-          tombstones: current.state.store.history.newestTombstones,
-        }),
-      isShortOfSpace: space?.checkRejectsGrowth() === true,
+      isShortOfMemory: isShortOfMemory?.(encoded.length) === true,
+      isShortOfSpace,
     })
+    if (verdict === 'TOO_MANY_REQUESTS') {
+      const tombstones = current.state.store.history.newestTombstones
+      // A transaction may delete a range too.
+      if (isUnblockingWrite(operation, encoded, { pendingCount: proposals.count, tombstones }))
+        return isShortOfSpace ? 'NO_SPACE' : 'serialize'
+    }
     return verdict === 'admit' && buggify('member/serialize-write') ? 'serialize' : verdict
   }
 

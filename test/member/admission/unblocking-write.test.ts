@@ -23,3 +23,21 @@ test.each([
   const key = 'a'.repeat(bytes)
   expect([...(await Promise.all([put(key), put(key)])), await put(key)]).toEqual(expected)
 })
+
+test('an admitted write that also deletes a range is not in flight with another deletion', async () => {
+  let isShort = false
+  const group = await MemberGroup.start(1, { ports: { isShortOfMemory: () => isShort } })
+  for (let at = 0; at < 50; at++) await group.put(0, `k${at}`.padEnd(3000))
+  isShort = true
+  const all = { key: Buffer.from('k'), rangeEnd: Buffer.from('l') }
+  const deleteAll = () => group.propose(0, 'deleteRange', rpc.DeleteRangeRequest.encode(all))
+  await deleteAll()
+  const success = [
+    rpc.RequestOp.create({ requestPut: rpc.PutRequest.create({ key: all.key }) }),
+    rpc.RequestOp.create({ requestDeleteRange: rpc.DeleteRangeRequest.create(all) }),
+  ]
+  const { member } = group.host(0)
+  const outcomes = [group.propose(0, 'txn', rpc.TxnRequest.encode({ success })), deleteAll()]
+  expect(member.admissionMetrics.queuedCount).toBe(1)
+  expect(await Promise.all(outcomes)).toEqual(['applied', 'applied'])
+})
