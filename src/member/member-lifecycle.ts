@@ -42,7 +42,7 @@ export interface MemberLifecycleOptions
     RaftLoop,
     'appliedIndex' | 'follow' | 'hasInput' | 'poke' | 'run' | 'stop' | 'writeDeferred'
   >
-  readonly inbox: Pick<PeerInbox, 'expire' | 'isRemoved'>
+  readonly inbox: Pick<PeerInbox, 'expire' | 'isRemoved' | 'isSelfRemoved'>
   readonly exchange: Pick<SnapshotExchange, 'afterReplacement'>
   readonly compactor: Pick<Compactor, 'poke' | 'stop'>
   readonly maintenance: Pick<BackendMaintenance, 'start'>
@@ -107,7 +107,9 @@ export class MemberLifecycle {
     const nowMs = clock.monotonicMs()
     const hasTicked = node.tick()
     if (loop.hasInput) inbox.expire(nowMs)
-    this.#leaderlessTicks = leadership.leaderId === NO_MEMBER ? this.#leaderlessTicks + 1 : 0
+    // A removed member never campaigns, so it still names a leader that no longer responds to it.
+    const hasLeader = leadership.leaderId !== NO_MEMBER && !inbox.isSelfRemoved
+    this.#leaderlessTicks = hasLeader ? 0 : this.#leaderlessTicks + 1
     // Before `expire`, which removes the failed proposals from the queue.
     if (this.#isStopping && this.#leaderlessTicks > this.#options.settings.electionTicks)
       this.#failRequests()

@@ -164,23 +164,24 @@ test('a client that has stalled does not prevent the shutdown, which logs a warn
   expect(warnings).toContain(TIMED_OUT)
 })
 
-test('a silent WebSocket and an unfinished watch request do not prolong the shutdown', async () => {
+const upgradeTo = (path: string): string =>
+  `GET /v3/${path} HTTP/1.1\r\nHost: a\r\nConnection: Upgrade\r\nUpgrade: websocket\r\n` +
+  'Sec-WebSocket-Version: 13\r\nSec-WebSocket-Key: AAAAAAAAAAAAAAAAAAAAAA==\r\n\r\n'
+const unfinished = (path: string, request: object): string =>
+  `POST /v3/${path} HTTP/1.1\r\nHost: a\r\nContent-Length: 1000\r\n\r\n${JSON.stringify(request)}\n`
+
+test.each([
+  ['a silent WebSocket', upgradeTo('kv/range')],
+  ['a watch with an unfinished body', unfinished('watch', WATCH)],
+  ['an Observe with an unfinished body', unfinished('election/observe', { name: base64('e') })],
+])('%s does not prolong the shutdown', async (_, request) => {
+  await etcd.client().put('e/1', 'leader')
   const { hostname, port } = new URL(etcd.clientUrl)
-  const key = 'Sec-WebSocket-Version: 13\r\nSec-WebSocket-Key: AAAAAAAAAAAAAAAAAAAAAA=='
-  const requests = [
-    `GET /v3/kv/range HTTP/1.1\r\nHost: a\r\nConnection: Upgrade\r\nUpgrade: websocket\r\n${key}\r\n\r\n`,
-    `POST /v3/watch HTTP/1.1\r\nHost: a\r\nContent-Length: 1000\r\n\r\n${JSON.stringify(WATCH)}\n`,
-  ]
-  const [webSocket] = await Promise.all(
-    requests.map(async (request) => {
-      const socket = createConnection(Number(port), hostname).on('error', ignore)
-      onTestFinished(() => void socket.destroy())
-      socket.write(request)
-      await once(socket, 'data')
-      return socket
-    }),
-  )
-  const ended = new Promise((resolve) => webSocket?.once('end', resolve))
+  const socket = createConnection(Number(port), hostname).on('error', ignore)
+  onTestFinished(() => void socket.destroy())
+  socket.write(request)
+  await once(socket, 'data')
+  const ended = once(socket.resume(), 'end')
   await etcd.stop()
   expect(warnings).not.toContain(TIMED_OUT)
   await ended
@@ -226,5 +227,28 @@ test('a write that has no quorum fails instead of prolonging the shutdown', asyn
   await expect.poll(metrics).toMatch(/^etcd_server_proposals_pending [1-9]/m)
   await cluster.stopMember(0)
   expect(await (await put).json()).toMatchObject({ message: STOPPED })
+  expect(warnings).not.toContain(TIMED_OUT)
+})
+
+test('a call to a removed member fails instead of prolonging its shutdown', async () => {
+  const cluster = await TestCluster.start({ size: 3, log })
+  onTestFinished(() => cluster.stop())
+  const post = (at: number, path: string, body: object) =>
+    fetch(`${cluster.endpoints[at]}/v3/${path}`, { method: 'POST', body: JSON.stringify(body) })
+  type Status = { header: { member_id: string }; leader: string }
+  const statuses = await Promise.all(
+    [0, 1, 2].map(
+      async (at) => (await (await post(at, 'maintenance/status', {})).json()) as Status,
+    ),
+  )
+  const at = statuses.findIndex(({ header, leader }) => header.member_id !== leader)
+  const read = async (): Promise<void> => {
+    for (;;) await (await post(at, 'kv/range', { key: base64('a') })).text()
+  }
+  const readers = Promise.allSettled(Array.from({ length: 8 }, read))
+  const removal = { ID: statuses[at]?.header.member_id }
+  const remove = async () => (await post((at + 1) % 3, 'cluster/member/remove', removal)).status
+  await expect.poll(remove, { timeout: 30_000, interval: 200 }).toBe(200)
+  await readers
   expect(warnings).not.toContain(TIMED_OUT)
 })

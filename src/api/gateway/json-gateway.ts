@@ -273,7 +273,9 @@ function isUnbounded(method: RpcMethod, request: IncomingMessage): boolean {
   const { isUnbounded = false } = method
   if (request.complete) return isUnbounded
   if (isOverWebSocket(request)) return true
-  return method.kind === 'bidi-stream' && (isUnbounded || !('content-length' in request.headers))
+  // A streaming method starts at its first request, before the body ends.
+  if (isUnbounded) return method.kind !== 'unary'
+  return method.kind === 'bidi-stream' && !('content-length' in request.headers)
 }
 
 /** Throws the error that a gRPC client gets for an oversized request. */

@@ -56,6 +56,7 @@ function hasValidEntries({ type, index, entries }: Message): boolean {
 export class PeerInbox implements PeerEvents {
   readonly #options: PeerInboxOptions
   readonly #forwarded: ForwardedProposals
+  #isSelfRemoved = false
 
   constructor(options: PeerInboxOptions) {
     this.#options = options
@@ -164,7 +165,13 @@ export class PeerInbox implements PeerEvents {
     loop.poke()
   }
 
+  /** Whether this member knows of its removal, from its Raft log or from a peer. */
+  get isSelfRemoved(): boolean {
+    return this.#isSelfRemoved
+  }
+
   removedFromCluster(): void {
+    this.#isSelfRemoved = true
     const { log, onRemoved } = this.#options
     const { isStopped } = this.#options.runState
     if (isStopped) return
