@@ -29,8 +29,11 @@ const environment = {
   MALLOC_MMAP_THRESHOLD_: '131072',
   NODE_OPTIONS: `--max-old-space-size=${MEBIBYTES / 2}`,
 }
-/** A known gap: a member holds these, or part of them, while it builds a snapshot's state. */
-const HELD_TWICE: readonly Shape[] = ['v2', 'users', 'history']
+/**
+ * A known gap: a member still serves from these while it builds a snapshot's state. It may run out
+ * of memory once, and must then install the snapshot at its next start.
+ */
+const HELD_TWICE: readonly Shape[] = ['v2', 'users']
 
 function chosenShapes(names = process.env.FULL_SHAPES): readonly Shape[] {
   if (names === undefined) return sampled(['leased', 'lease-per-key'])
@@ -55,13 +58,18 @@ async function fill(client: SimpleClient, url: string, addData: FillStep): Promi
   await Promise.all(Array.from({ length: WRITERS }, write))
 }
 
-/** Runs `action`, and waits until the member logs the message once more. Fails if it exits. */
-async function untilLogged(member: MemberProcess, message: string, action?: () => unknown) {
+/** Runs `action`, and waits until the member logs the message once more. False if it exits. */
+async function logsOrExits(member: MemberProcess, message: string, action?: () => unknown) {
   const start = member.log().length
   await action?.()
   const isLogged = (): boolean => member.log().includes(message, start)
   await until(message, () => isLogged() || !member.isRunning, START_MS)
-  expect(isLogged() && member.isRunning, `${member.name} runs, and logs "${message}"`).toBe(true)
+  return isLogged() && member.isRunning
+}
+
+async function untilLogged(member: MemberProcess, message: string, action?: () => unknown) {
+  const isLogged = await logsOrExits(member, message, action)
+  expect(isLogged, `${member.name} runs, and logs "${message}"`).toBe(true)
 }
 
 /** What a restart and a snapshot must preserve. */
@@ -117,11 +125,14 @@ describeWith(['daemon'], `a full member of ${MEBIBYTES} MiB`, () => {
 
       await learner.stop()
       await restartLeader('stop')
-      if (!HELD_TWICE.includes(shape)) {
-        await untilLogged(learner, 'applied snapshot', () => learner.start())
-        expect(await contentOf(learner)).toEqual(content)
-      }
-      expect(groups.map(({ killedCount }) => killedCount)).toEqual([0, 0])
+      const isApplied = await logsOrExits(learner, 'applied snapshot', () => learner.start())
+      const hasExited = !isApplied && HELD_TWICE.includes(shape)
+      if (hasExited)
+        await untilLogged(learner, 'ready to serve client requests', () => learner.start())
+      expect(isApplied || hasExited, 'the learner survives the snapshot').toBe(true)
+      expect(await contentOf(learner)).toEqual(content)
+      expect(groups[0]?.killedCount).toBe(0)
+      expect(groups[1]?.killedCount).toBeLessThanOrEqual(hasExited ? 1 : 0)
     },
   )
 })

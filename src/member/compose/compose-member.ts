@@ -131,7 +131,8 @@ export async function composeMember<Network extends PeerNetwork>(
       replaceEngine(engines, current().backend, snapshot.metadata.index, scheduler)
         .then((fresh) => {
           // The old state and the new one together would need twice the memory.
-          const { auth, lessor, store } = current().state
+          const { auth, backend, lessor, store } = current().state
+          backend.discardRows()
           store.discardIndex()
           // Open keep-alive streams continue meanwhile, and their permission check needs the keys
           // of each lease.

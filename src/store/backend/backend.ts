@@ -233,6 +233,13 @@ export class Backend {
     if (!this.#reads.isClosed) this.#writer.releaseMemory()
   }
 
+  /** Releases the memory that a closed backend holds for its rows: 20 bytes each, and the cache. */
+  discardRows(): void {
+    invariant(this.#closed !== undefined, 'only a closed backend discards its rows')
+    this.rows.clearCache()
+    this.#segments.discardTables()
+  }
+
   /** Merges the segments that are mostly garbage, in the background. Call it after a compaction. */
   reclaim(done: Completion): void {
     this.#maintenance.reclaim('mostly-garbage', done)

@@ -214,6 +214,11 @@ export class SegmentSet {
     this.#unlisted = []
   }
 
+  /** Drops all segments from memory, and leaves their files. No row is found afterwards. */
+  discardTables(): void {
+    this.segments = []
+  }
+
   /** Frees the write buffer. No batch may be in flight. */
   releaseBuffer(): void {
     this.#writer?.releaseBuffer()

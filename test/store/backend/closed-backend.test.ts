@@ -37,10 +37,15 @@ afterEach(async () => {
 const outcomeOf = (begin: (done: (outcome: unknown) => void) => void): Promise<unknown> =>
   new Promise((resolve) => begin(resolve))
 
-describe.each(['is closing', 'has closed'])('when the backend %s', (state) => {
+describe.each([
+  'is closing',
+  'has closed',
+  'has discarded its rows',
+])('when the backend %s', (state) => {
   async function close(): Promise<void> {
     const closing = closed(fixture.backend)
-    if (state === 'has closed') await closing
+    if (state !== 'is closing') await closing
+    if (state === 'has discarded its rows') fixture.backend.discardRows()
   }
 
   test('an open range cursor fails', async () => {
