@@ -91,6 +91,8 @@ export class BackendBuilder {
     yield* this.#segments.append(rows, false)
     const batch = this.#engine.batch()
     this.#segments.commit(batch, { deletions: [], merges: [] })
+    // Nothing reads the rows, and their tables would have to fit alongside a live backend's.
+    this.#segments.discardTables()
     for (const { key, value } of others) batch.put(key, value)
     // An empty batch would not sync the earlier ones. No key lies in this range.
     batch.delete(UNUSED_RANGE.start)

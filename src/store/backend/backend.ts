@@ -237,6 +237,7 @@ export class Backend {
   discardRows(): void {
     invariant(this.#closed !== undefined, 'only a closed backend discards its rows')
     this.rows.clearCache()
+    this.#maintenance.abandonScrub()
     this.#segments.discardTables()
   }
 

@@ -151,6 +151,11 @@ export class SegmentMaintenance {
     return false
   }
 
+  /** Drops the pass that is in progress, which refers to all segments. */
+  abandonScrub(): void {
+    this.#scrub = undefined
+  }
+
   *#scrubPass(): Generator<Steps<unknown>> {
     yield* scrubChunks(this.#options.segments)
     yield this.#verifyEngine()
