@@ -7,6 +7,8 @@ import { logsOnFailure } from '../support/logs-on-failure.js'
 import { describeWith } from '../support/requirements.js'
 
 const base64 = (text: string): string => Buffer.from(text).toString('base64')
+/** Client threads count toward the limit, even while they are idle. */
+const THREAD_BYTES = 30_000_000 * Number(process.env.INTEROP_CLIENT_THREADS ?? 0)
 
 describeWith(['daemon', 'etcdctl'], 'a memory limit', () => {
   let cluster: Cluster | undefined
@@ -18,7 +20,7 @@ describeWith(['daemon', 'etcdctl'], 'a memory limit', () => {
     { full: 'V8 heap', limitBytes: 2 ** 29, v8: '--max-semi-space-size=16', keyBytes: 4000 },
   ])('rejects writes when keys fill the $full', async ({ limitBytes, v8, keyBytes }) => {
     const within = ['env', `NODE_OPTIONS=--max-old-space-size=64 ${v8}`]
-    const flags = [`--memory-limit=${limitBytes}`]
+    const flags = [`--memory-limit=${limitBytes + THREAD_BYTES}`]
     const of = new Cluster({ name: 'memory', flags, adapt: async (plan) => ({ ...plan, within }) })
     cluster = of
     await of.startAll(['ours'])
