@@ -6,7 +6,7 @@ import { join } from 'node:path'
 import { promisify } from 'node:util'
 import { createCertificates } from '../lib/certificates.mjs'
 import { serversOf } from '../lib/comparison.mjs'
-import { buildGoProgram, goFlags } from '../lib/go-program.mjs'
+import { buildGoProgram, goFlags, withLoadGenerator } from '../lib/go-program.mjs'
 import { frame, putRequest } from '../lib/grpc-frames.mjs'
 import { scratchFile } from '../lib/scratch.mjs'
 import { cpuSeconds, sleep, startCluster } from '../lib/servers.mjs'
@@ -124,12 +124,23 @@ export function newClientWorkloads(options) {
     const server = await (kind === BARE ? startBareServer(files) : startMember(kind, files))
     const urlOf = (port) => `${transport.keyType ? 'https' : 'http'}://127.0.0.1:${port}`
     const url = urlOf(server.clientPort)
-    const health = kind === BARE ? '' : urlOf(server.healthPort)
+    const runClients = async (count) => {
+      const settings = { url, clients: count, ...files.client }
+      return JSON.parse((await promisify(execFile)(generator, goFlags(settings))).stdout)
+    }
+    const runObserved = (count) => {
+      const settings = { url, health: urlOf(server.healthPort), ...files.client }
+      return withLoadGenerator(generator, settings, async ({ nextLine, sendLine }) => {
+        await nextLine()
+        const result = await runClients(count)
+        sendLine()
+        return { ...result, ...JSON.parse(await nextLine()) }
+      })
+    }
     const connect = async (count) => {
-      const settings = { url, clients: count, health, ...files.client }
-      const { stdout } = await promisify(execFile)(generator, goFlags(settings))
+      const result = await (kind === BARE ? runClients(count) : runObserved(count))
       await sleep(CLOSING_MS)
-      return JSON.parse(stdout)
+      return result
     }
     try {
       await connect(Math.ceil(clients * WARM_UP_SHARE))
