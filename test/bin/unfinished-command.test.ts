@@ -1,15 +1,17 @@
 // Goal: a program exits with code 0 only if its command has finished. Method: the real launchers
 // run a bundle that leaves nothing in the event loop.
 import { spawnSync } from 'node:child_process'
-import { cpSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { cp } from 'node:fs/promises'
 import { join } from 'node:path'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 
 let root = ''
-beforeAll(() => {
+beforeAll(async () => {
   mkdirSync('.tmp', { recursive: true })
   root = mkdtempSync(join('.tmp', 'unfinished-command-'))
-  cpSync('bin', join(root, 'bin'), { recursive: true })
+  // Under Wine, `cpSync` ends the process if the working directory has a non-ASCII name.
+  await cp('bin', join(root, 'bin'), { recursive: true })
   mkdirSync(join(root, 'dist/bundle'), { recursive: true })
 })
 afterAll(() => rmSync(root, { recursive: true }))
