@@ -231,10 +231,13 @@ test('a compaction does not wait 30 s for a stalled list while writes are reject
   await compactAll()
   member.raiseNoSpace()
   await worksUntil('the alarm', () => member.alarms.isActive('NOSPACE'))
-  await worksUntil('the compaction', () => {
-    advance(100)
-    return !member.store.isCompacting
-  })
+  await worksUntil('the hash of the compaction', () => member.store.compactionHashes().length > 0)
+  // The checks run on a real timer, so the member's clock advances only after each of them.
+  for (let seconds = 0; member.store.isCompacting; seconds++) {
+    const isChecked = () => checks.mock.calls.length > seconds || !member.store.isCompacting
+    await worksUntil('the next check', isChecked)
+    advance(1000)
+  }
   expect(checks).not.toHaveBeenCalledWith('all')
   expect(await readAll(chunks)).toMatchObject({ message: expect.stringContaining('compacted') })
 })
