@@ -149,6 +149,9 @@ async function grpcClient(
     const pskCallback = () => ({ psk, identity: 'test' })
     const secure = { ...address, ciphers, pskCallback, checkServerIdentity: () => undefined }
     const socket = isTls ? tls.connect(secure) : net.connect(address)
+    // With Nagle's algorithm, a request waits 40 ms for a delayed ACK. Its revision is then almost
+    // always compacted, and the client may never get a list.
+    socket.setNoDelay()
     const settings = { initialWindowSize: pick(random, [65_535, 1 << 20, 1 << 24]) }
     const createConnection = () => unsteady(socket)
     const session = http2.connect('http://localhost', { createConnection, settings })
