@@ -92,14 +92,16 @@ describeWith(['daemon', 'chromium'], 'the console', () => {
     await press('Edit')
     await page.getByLabel('New value').fill('mine')
     await see('Invalid JSON in line 1')
-    await put('app/flags/checkout', 'theirs')
+    const { header } = await put('app/flags/checkout', 'theirs')
+    const nextRevision = Number((header as { revision: string }).revision) + 1
     await see('while you were editing it')
     await press('Review changes')
     await press('Save with the syntax error')
     await see('Nothing was saved')
     expect(await stored('app/flags/checkout')).toBe('theirs')
     await press('Overwrite')
-    await see('Saved at revision')
+    // The notice of the previous test's save may still be visible.
+    await see(`Saved at revision ${nextRevision}.`)
     expect(await stored('app/flags/checkout')).toBe('mine')
     await page.locator('.value').getByText('mine').waitFor()
     await press('History')
