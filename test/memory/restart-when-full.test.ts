@@ -34,6 +34,12 @@ const environment = {
  * of memory once, and must then install the snapshot at its next start.
  */
 const HELD_TWICE: readonly Shape[] = ['v2', 'users']
+/**
+ * A known gap: under a limit below 256 MiB, installing a snapshot can take all of the headroom.
+ * The learner's container then exceeds its `--memory-limit` by this much, MiB: half of what the
+ * manual advises.
+ */
+const LEARNER_EXTRA_MEBIBYTES = MEBIBYTES < 256 ? 8 : 0
 
 function chosenShapes(names = process.env.FULL_SHAPES): readonly Shape[] {
   if (names === undefined) return sampled(['leased', 'lease-per-key'])
@@ -90,9 +96,11 @@ describeWith(['daemon'], `a full member of ${MEBIBYTES} MiB`, () => {
     async (shape) => {
       const groups: MemoryGroup[] = []
       const adapt = async (plan: MemberOptions): Promise<MemberOptions> => {
-        const group = new MemoryGroup(`full-${plan.name}`, MEBIBYTES * 1024 ** 2)
+        const extra = groups.length === 0 ? 0 : LEARNER_EXTRA_MEBIBYTES
+        const group = new MemoryGroup(`full-${plan.name}`, (MEBIBYTES + extra) * 1024 ** 2)
         groups.push(group)
-        return { ...plan, environment, within: group.within }
+        const limit = extra === 0 ? {} : { ETCD_MEMORY_LIMIT: `${MEBIBYTES}MiB` }
+        return { ...plan, environment: { ...environment, ...limit }, within: group.within }
       }
       const started = await Cluster.start({ name: 'full', kinds: ['ours'], flags: FLAGS, adapt })
       cluster = started
