@@ -1,5 +1,5 @@
 // Goal: `npm run set-version` and `npm run pin-release` make every edit that a release needs, and none if they fail.
-// Method: they run in a repository that has copies of the files which they change, and a stand-in for tools/surface.sh.
+// Method: they run in a repository that has copies of the files which they change, and stand-ins for the scripts that record.
 import { execFileSync, spawnSync } from 'node:child_process'
 import * as fs from 'node:fs'
 import { join, resolve } from 'node:path'
@@ -26,6 +26,8 @@ function prepare() {
   for (const path of COPIED) fs.cpSync(join(root, path), join(cwd, path), { recursive: true })
   const surface = `#!/bin/sh\ncat test/golden/surface-${newest}.txt; echo a new line\n`
   fs.writeFileSync(join(cwd, 'tools/surface.sh'), surface)
+  const storedData = '#!/bin/sh\ntouch test/golden/stored-data/release-$1-killed.gz\n'
+  fs.writeFileSync(join(cwd, 'tools/release/record-stored-data.sh'), storedData)
   const git = (...args: string[]) => execFileSync('git', args, { cwd, encoding: 'utf8' }).trim()
   function commit(): string {
     git('add', '.')
@@ -79,6 +81,7 @@ describe.runIf(process.platform === 'linux')('a release', () => {
     const release = commit()
     expect(node('tools/release/pin.mjs').status).toBe(0)
     expect(read('docs/reference/releases.md')).toContain(`| 99.0.0 | \`${release}\` |\n| ${newest}`)
+    expect(read('test/golden/stored-data/release-99.0.0-killed.gz')).toBe('')
     expect(read('CHANGELOG.md')).toContain('## Unreleased\n\n## 99.0.0\n')
     expect(read(`test/golden/surface-${newest}.diff`)).toContain('< a new line')
     const { status, stdout } = node('tools/surface-lost.mjs', 'test/golden/surface-99.0.0.txt')

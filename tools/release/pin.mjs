@@ -25,6 +25,9 @@ if (run('git', 'status', '--porcelain') !== '')
   fail('the working directory has uncommitted changes; a release must be a commit')
 const commit = run('git', 'rev-parse', 'HEAD').trim()
 
+console.log(`Recording the stored data of ${version}.`)
+execFileSync('tools/release/record-stored-data.sh', [version], { stdio: 'inherit' })
+
 console.log(`Recording the public surface of ${version}, which takes about two minutes.`)
 process.env.PATH = [resolve('.tmp/gobin'), process.env.PATH].join(delimiter)
 const surface = `surface-${version}.txt`

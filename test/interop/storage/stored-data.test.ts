@@ -1,20 +1,23 @@
-// Goal: every later version opens an earlier version's data completely. Method:
-// test/golden/stored-data has data directories of each format, after a clean stop and after a kill,
-// with what clients read from them; the current server must give the same responses on a copy. Add
-// directories for a new format or new kinds of data with: UPDATE_GOLDEN=1 STORE_FORMAT=2 npx vitest
-// run --project interop test/interop/storage/stored-data (INTEROP_OURS names the program of another
-// version).
-import { mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+// Goal: the data directories and backups of every release open completely. Method:
+// test/golden/stored-data has data directories, after a graceful shutdown and after kill -9, and
+// their backup locations, with what clients read from the member that wrote them. The current server
+// must give the same responses on a copy, and after a restore.
+// tools/release/record-stored-data.sh adds the files of a release.
+import { existsSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { generateX25519Identity, identityToRecipient } from 'age-encryption'
 import { afterEach, beforeEach, expect, test } from 'vitest'
+import { groupBackupFiles } from '../../../src/backup/file-names.js'
+import { RELEASES } from '../../../tools/check/releases.mjs'
+import { etcdctlOf, etcdutl, isAtLeast } from '../../release/support/versions.js'
 import { temporaryDirectory } from '../support/cluster.js'
 import { packDirectory, unpackDirectory } from '../support/directory-archive.js'
 import { mustEtcdctl } from '../support/etcdctl.js'
-import { MemberProcess, ROOT } from '../support/member-process.js'
+import { type MemberKind, MemberProcess, ROOT } from '../support/member-process.js'
 import { freePort } from '../support/ports.js'
 import { describeWith } from '../support/requirements.js'
 import { askV2, enableV2Auth, setV2, treeOf, usersOf } from '../support/scenarios/v2-content.js'
-import { untilReady } from '../support/until.js'
+import { until, untilReady } from '../support/until.js'
 
 const golden = join(ROOT, 'test/golden/stored-data')
 const LEASE = '1234abcd'
@@ -26,24 +29,27 @@ const environment = { ETCD_TEST_SEGMENT_BYTES: '500' }
 async function startMember(
   directory: string,
   flags: readonly string[] = [],
+  kind: MemberKind = 'ours',
 ): Promise<MemberProcess> {
   const url = async () => `http://127.0.0.1:${await freePort()}`
   const [clientUrl, peerUrl] = [await url(), await url()]
-  const options = { kind: 'ours', name: 'keeper', directory, clientUrl, peerUrl } as const
+  const options = { kind, name: 'keeper', directory, clientUrl, peerUrl } as const
   const first = [...flags, '--initial-cluster', `keeper=${peerUrl}`]
   const member = new MemberProcess({ ...options, flags: first, environment })
   member.start()
-  await untilReady('the member serves', async () => {
-    if (!member.isRunning) throw new Error(`it ended: ${member.log(3000)}`)
-    return (await fetch(`${clientUrl}/health`)).ok
-  })
+  await untilServing(member)
   return member
 }
+
+const untilServing = (member: MemberProcess): Promise<boolean> =>
+  untilReady('the member serves', async () => {
+    if (!member.isRunning) throw new Error(`it ended: ${member.log(3000)}`)
+    return (await fetch(`${member.clientUrl}/health`)).ok
+  })
 
 const ctl = (member: MemberProcess, ...args: readonly string[]): Promise<string> =>
   mustEtcdctl({ endpoints: [member.clientUrl], args })
 
-/** The credentials for v3 authentication, which 0.1.0 did not have. */
 const AS_ROOT = ['--user', 'root:root']
 
 /** A learner that never starts, and users of the v3 API, of whom one may read some keys. */
@@ -55,6 +61,29 @@ async function addLearnerAndUsers(member: MemberProcess): Promise<void> {
   await ctl(member, 'user', 'grant-role', 'ann', 'reader')
   await ctl(member, 'user', 'grant-role', 'root', 'root')
   await ctl(member, 'auth', 'enable')
+}
+
+/** The client encodes a tenant, so the etcdctl of the member's own release adds it. */
+async function addTenant(member: MemberProcess): Promise<void> {
+  const args = [...AS_ROOT, 'tenant', 'add', 'team', '--prefix=team/', '--max-keys=1']
+  await mustEtcdctl({
+    endpoints: [member.clientUrl],
+    args,
+    program: etcdctlOf(member.options.kind),
+  })
+  await ctl(member, 'put', 'team/key', 'the only one', ...AS_ROOT)
+}
+
+async function expectTenantLimit(member: MemberProcess): Promise<void> {
+  const login = { method: 'POST', body: JSON.stringify({ name: 'root', password: 'root' }) }
+  const response = await fetch(`${member.clientUrl}/v3/auth/authenticate`, login)
+  const headers = { authorization: ((await response.json()) as { token: string }).token }
+  // A member counts a tenant's keys in the background after its start.
+  await expect
+    .poll(async () => (await fetch(`${member.clientUrl}/metrics`, { headers })).text())
+    .toContain('\netcd_server_tenant_keys{tenant="team"} 1\n')
+  const put = ctl(member, 'put', 'team/another', 'no', ...AS_ROOT)
+  await expect(put).rejects.toThrow('tenant team has reached its limit')
 }
 
 /** Checks ann's permissions, and that anonymous requests are rejected. */
@@ -92,37 +121,74 @@ async function fill(member: MemberProcess): Promise<void> {
 
 type Listed = Readonly<{ ID: number; name?: string; isLearner?: boolean }>
 
-/** What clients read, without what differs from run to run. */
-async function contentOf(
-  member: MemberProcess,
-  lease: string,
-  hasUsers: boolean,
-): Promise<Record<string, unknown>> {
+/** What clients read of the current state, without what differs from run to run. */
+async function stateOf(member: MemberProcess, lease: string, hasUsers: boolean) {
   const read = (...args: readonly string[]) => ctl(member, ...args, ...(hasUsers ? AS_ROOT : []))
-  const tidy = (text: string): string => text.replaceAll(lease, LEASE)
-  const hashOf = async (revision: number): Promise<unknown> => {
-    const [row] = JSON.parse(await read('endpoint', 'hashkv', `--rev=${revision}`, '-w', 'json'))
-    return row.HashKV.hash
-  }
-  const kvs = async (...args: readonly string[]): Promise<unknown> =>
-    JSON.parse(await read('get', '', '--prefix', '-w', 'json', ...args)).kvs
-  const refusal = await read('get', '/keys/k1', `--rev=${COMPACTED - 1}`).catch(String)
-  const members = JSON.parse(await read('member', 'list', '-w', 'json')).members
   return {
-    now: await kvs(),
-    'at revision 25': await kvs('--rev=25'),
-    'below the compaction': /required revision has been compacted/.test(refusal),
-    hashes: [await hashOf(25), await hashOf(0)],
-    lease: tidy(await read('lease', 'timetolive', lease, '--keys')).replace(
-      /remaining\(\d+s\)/,
-      '',
-    ),
-    members: members.map(({ ID, name, isLearner }: Listed) =>
-      isLearner ? [String(ID), 'a learner'] : [String(ID), name],
-    ),
+    now: JSON.parse(await read('get', '', '--prefix', '-w', 'json')).kvs,
+    lease: (await read('lease', 'timetolive', lease, '--keys'))
+      .replaceAll(lease, LEASE)
+      .replace(/remaining\(\d+s\)/, ''),
     ...(hasUsers ? { rights: await rightsOf(member) } : {}),
     v2: await treeOf(member, 1),
     users: await usersOf(member),
+  }
+}
+
+/** The state, and what a restore may replace: the history and the members. */
+async function contentOf(member: MemberProcess, lease: string, hasUsers: boolean) {
+  const read = (...args: readonly string[]) => ctl(member, ...args, ...(hasUsers ? AS_ROOT : []))
+  const readJson = async (...args: readonly string[]) =>
+    JSON.parse(await read(...args, '-w', 'json'))
+  const hashOf = async (revision: number): Promise<unknown> =>
+    (await readJson('endpoint', 'hashkv', `--rev=${revision}`))[0].HashKV.hash
+  const refusal = await read('get', '/keys/k1', `--rev=${COMPACTED - 1}`).catch(String)
+  const { members } = await readJson('member', 'list')
+  return {
+    'at revision 25': (await readJson('get', '', '--prefix', '--rev=25')).kvs,
+    'below the compaction': /required revision has been compacted/.test(refusal),
+    hashes: [await hashOf(25), await hashOf(0)],
+    members: members.map(({ ID, name, isLearner }: Listed) =>
+      isLearner ? [String(ID), 'a learner'] : [String(ID), name],
+    ),
+    ...(await stateOf(member, lease, hasUsers)),
+  }
+}
+
+/** The file `NAME.json` that belongs to `NAME.gz` and `NAME.backups.gz`. */
+interface Recording {
+  readonly lease: string
+  readonly hasTenant?: boolean
+  /** The secret key of encrypted backups. */
+  readonly identity?: string | undefined
+  readonly content: Awaited<ReturnType<typeof contentOf>>
+}
+
+const recordingOf = (name: string): Recording =>
+  JSON.parse(readFileSync(join(golden, `${name}.json`), 'utf8'))
+
+const RECORDING_FLAGS = ['--snapshot-count=20', '--bcrypt-cost=4']
+
+/** Restarts the member with backups, and writes data of every kind after its last snapshot. */
+async function backUpAndChange(member: MemberProcess, location: string, flags: readonly string[]) {
+  const files = () => groupBackupFiles(existsSync(location) ? readdirSync(location) : [])
+  async function restart(interval: string): Promise<void> {
+    await member.stop()
+    const schedule = [`--backup-interval=${interval}`, '--backup-log-interval=1s']
+    member.start([...member.options.flags, `--backup-dir=${location}`, ...schedule, ...flags])
+    await untilServing(member)
+  }
+  await restart('2s')
+  await until('there is a snapshot', () => files().stores.length > 0, 60_000)
+  await restart('24h')
+  await ctl(member, 'put', '/keys/k1', 'in the WAL archive')
+  await ctl(member, 'del', '/keys/k2')
+  await setV2(member, 'open/archived', { value: 'in the WAL archive' })
+  await addLearnerAndUsers(member)
+  return async function untilArchived(): Promise<void> {
+    const [{ Status }] = JSON.parse(await ctl(member, 'endpoint', 'status', '-wjson', ...AS_ROOT))
+    const isArchived = () => files().logs.some(({ last }) => last >= Status.raftIndex)
+    await until('all entries are archived', isArchived, 60_000)
   }
 }
 
@@ -137,32 +203,76 @@ describeWith(['daemon', 'etcdctl'], 'data that an earlier version stored', () =>
     rmSync(directory, { recursive: true, force: true })
   })
 
-  const { UPDATE_GOLDEN, STORE_FORMAT } = process.env
-  if (UPDATE_GOLDEN === '1' && STORE_FORMAT !== undefined) {
-    test.each(['stopped', 'killed'] as const)('is written: %s', async (end) => {
-      member = await startMember(directory, ['--snapshot-count=20', '--bcrypt-cost=4'])
+  const version = process.env.RECORD_RELEASE
+  if (version !== undefined) {
+    const isPinned = RELEASES.some((release) => release.version === version)
+    test.each(['stopped', 'killed'] as const)('is recorded: %s', async (end) => {
+      const location = join(directory, 'backups')
+      const isEncrypted = end === 'killed' && isAtLeast(version, '0.11.0')
+      const identity = isEncrypted ? await generateX25519Identity() : undefined
+      const encoding =
+        identity === undefined
+          ? []
+          : [
+              '--backup-compression=gzip',
+              `--backup-encryption-recipients=${await identityToRecipient(identity)}`,
+            ]
+      const kind = isPinned ? (`released-${version}` as const) : 'ours'
+      member = await startMember(directory, RECORDING_FLAGS, kind)
       await fill(member)
+      const untilArchived = await backUpAndChange(member, location, encoding)
+      const hasTenant = isAtLeast(version, '0.5.0')
+      if (hasTenant) await addTenant(member)
       const lease = readFileSync(join(directory, 'lease'), 'utf8')
-      await addLearnerAndUsers(member)
       const content = await contentOf(member, lease, true)
+      await untilArchived()
       await (end === 'stopped' ? member.stop() : member.kill())
-      const name = join(golden, `format-${STORE_FORMAT}-${end}`)
+      const name = join(golden, `release-${version}-${end}`)
       packDirectory(member.dataDir, `${name}.gz`)
-      mkdirSync(golden, { recursive: true })
-      writeFileSync(`${name}.json`, `${JSON.stringify({ lease, content }, null, 2)}\n`)
+      packDirectory(location, `${name}.backups.gz`)
+      const recording: Recording = { lease, hasTenant, identity, content }
+      writeFileSync(`${name}.json`, `${JSON.stringify(recording, null, 2)}\n`)
     })
   }
 
-  const kept = readdirSync(golden).filter((name) => name.endsWith('.gz'))
-  test.each(kept)('%s has all its data on the first and the second start', async (archive) => {
-    const { lease, content } = JSON.parse(
-      readFileSync(join(golden, archive.replace(/gz$/, 'json')), 'utf8'),
+  const namesOf = (suffix: string): readonly string[] =>
+    readdirSync(golden).flatMap((file) =>
+      file.endsWith(suffix) ? file.slice(0, -suffix.length) : [],
     )
-    unpackDirectory(join(golden, archive), join(directory, 'data'))
+
+  test('includes every pinned release', () => {
+    const wanted = RELEASES.map((release) => `release-${release.version}-killed`)
+    expect(namesOf('.backups.gz')).toEqual(expect.arrayContaining(wanted))
+  })
+
+  test.each(
+    namesOf('.json'),
+  )('%s has all its data on the first and the second start', async (name) => {
+    const { lease, hasTenant, content } = recordingOf(name)
+    unpackDirectory(join(golden, `${name}.gz`), join(directory, 'data'))
     for (let start = 0; start < 2; start += 1) {
       member = await startMember(directory)
       expect(await contentOf(member, lease, 'rights' in content)).toEqual(content)
+      if (hasTenant) await expectTenantLimit(member)
       await member.stop()
     }
+  })
+
+  test.each(
+    namesOf('.backups.gz'),
+  )('%s is restored from its snapshot and WAL archive', async (name) => {
+    const { lease, hasTenant, identity, content } = recordingOf(name)
+    const [location, identityFile] = [join(directory, 'backups'), join(directory, 'identity')]
+    unpackDirectory(join(golden, `${name}.backups.gz`), location)
+    if (identity !== undefined) writeFileSync(identityFile, identity)
+    await etcdutl(
+      'ours',
+      ...['snapshot', 'restore', location, `--data-dir=${join(directory, 'data')}`],
+      ...(identity === undefined ? [] : [`--identity-file=${identityFile}`]),
+    )
+    member = await startMember(directory)
+    const { now, lease: leased, rights, v2, users } = content
+    expect(await stateOf(member, lease, true)).toEqual({ now, lease: leased, rights, v2, users })
+    if (hasTenant) await expectTenantLimit(member)
   })
 })

@@ -1,4 +1,4 @@
-import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { mkdirSync, readdirSync, readFileSync, truncateSync, writeFileSync } from 'node:fs'
 import { dirname, join, relative } from 'node:path'
 import { gunzipSync, gzipSync } from 'node:zlib'
 
@@ -11,10 +11,10 @@ const withoutZeros = (content: Buffer): Buffer => {
   return content.subarray(0, end)
 }
 
-/** Packs the files of a directory into one small archive. */
+/** Packs the files of a directory into one small archive, without a member's reserve, which is random filler. */
 export function packDirectory(directory: string, archive: string): void {
   const files = readdirSync(directory, { recursive: true, withFileTypes: true })
-    .filter((entry) => entry.isFile())
+    .filter((entry) => entry.isFile() && entry.name !== 'reserve')
     .map((entry): Packed => {
       const path = join(entry.parentPath, entry.name)
       const content = readFileSync(path)
@@ -31,10 +31,9 @@ export function packDirectory(directory: string, archive: string): void {
 export function unpackDirectory(archive: string, directory: string): void {
   const files = JSON.parse(gunzipSync(readFileSync(archive)).toString()) as readonly Packed[]
   for (const { path, bytes, content } of files) {
-    const whole = Buffer.alloc(bytes)
-    whole.set(Buffer.from(content, 'base64'))
     const file = join(directory, path)
     mkdirSync(dirname(file), { recursive: true, mode: 0o700 })
-    writeFileSync(file, whole, { mode: 0o600 })
+    writeFileSync(file, Buffer.from(content, 'base64'), { mode: 0o600 })
+    truncateSync(file, bytes)
   }
 }
