@@ -63,10 +63,9 @@ const { files: args } = parseCommandLine({
   positionals: { files: { type: 'string', describe: 'NOW, or RELEASED NOW CHANGES' } },
 })
 if (args.length === 1) {
-  const recorded = RELEASES.filter(({ surface }) => surface !== undefined)
-  for (const [index, release] of recorded.entries()) {
+  for (const [index, release] of RELEASES.entries()) {
     // A change since a later release is also a change since this one.
-    const changes = recorded.slice(index).map((later) => later.changes)
+    const changes = RELEASES.slice(index).map((later) => later.changes)
     const released = readSurface(release)
     compare({ name: `the surface of ${release.version}`, released, now: args[0], changes })
   }

@@ -39,8 +39,6 @@ export const errors = {
   /** Not an etcd error. The message that is sent names the tenant and the limit. */
   TENANT_LIMIT: permanent('etcdserver: the tenant has reached its limit', 8),
   NO_SPACE: permanent('etcdserver: mvcc: database space exceeded', 8),
-  /** Not an etcd error. Only members of 0.15.0 and 1.0.0 send it, followed by advice. */
-  DELETION_TOO_LARGE: permanent('etcdserver: not enough memory to delete so many keys at once', 9),
   LEASE_NOT_FOUND: permanent('etcdserver: requested lease not found', 5),
   LEASE_EXISTS: permanent('etcdserver: lease already exists', 9),
   LEASE_TTL_TOO_LARGE: permanent('etcdserver: too large lease TTL', 11),

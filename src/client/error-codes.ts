@@ -27,7 +27,6 @@ const CODES: ReadonlyMap<string, string> = new Map(
 /** The code of a known message, and otherwise the name of the gRPC status. */
 export function codeOf({ status, message }: RpcFailure): string {
   if (/^etcdserver: tenant .* has reached its limit/.test(message)) return 'TENANT_LIMIT'
-  if (message.startsWith(errors.DELETION_TOO_LARGE.message)) return 'DELETION_TOO_LARGE'
   const statusName = GRPC_CODES[status] ?? 'Unknown'
   return CODES.get(message) ?? statusName.replace(/([a-z])([A-Z])/g, '$1_$2').toUpperCase()
 }

@@ -354,7 +354,7 @@ export interface EtcdSettings {
   /**
    * Maximum number of learners in the cluster.
    * The value of the member that receives the request to add a learner applies on all members.
-   * etcd and releases before 0.10.0 each apply their own value. In a cluster that has or had
+   * Members that run etcd each apply their own value. In a cluster that has or had
    * such members, give every member the highest value that the cluster has had.
    * Default `1`.
    */
@@ -408,40 +408,4 @@ export interface EtcdSettings {
   readonly forceNewCluster?: boolean | undefined
   /** Disable fsync. A crash of the machine can then lose or corrupt data. Default `false`. */
   readonly unsafeNoFsync?: boolean | undefined
-  /**
-   * Periodically compare the members' compaction hashes.
-   * Default `false`.
-   * @deprecated Use `featureGates: { CompactHashCheck: true }`.
-   */
-  readonly experimentalCompactHashCheckEnabled?: boolean | undefined
-  /**
-   * Check for corruption by comparing data with the peers before serving.
-   * Default `false`.
-   * @deprecated Use `featureGates: { InitialCorruptCheck: true }`.
-   */
-  readonly experimentalInitialCorruptCheck?: boolean | undefined
-  /**
-   * Checkpoint the remaining TTL of leases, so that a leader change does not reset it.
-   * Default `false`.
-   * @deprecated Use `featureGates: { LeaseCheckpoint: true }`.
-   */
-  readonly experimentalEnableLeaseCheckpoint?: boolean | undefined
-  /**
-   * Persist the remaining TTL of leases across restarts.
-   * Default `false`.
-   * @deprecated Use `featureGates: { LeaseCheckpointPersist: true }`.
-   */
-  readonly experimentalEnableLeaseCheckpointPersist?: boolean | undefined
-  /**
-   * Dial peers from the first non-loopback IP address in the advertised peer URLs.
-   * Default `false`.
-   * @deprecated Use `featureGates: { SetMemberLocalAddr: true }`.
-   */
-  readonly experimentalSetMemberLocaladdr?: boolean | undefined
-  /**
-   * Report NOT_SERVING from the gRPC health service during defragmentation.
-   * Default `false`.
-   * @deprecated Use `featureGates: { StopGRPCServiceOnDefrag: true }`.
-   */
-  readonly experimentalStopGrpcServiceOnDefrag?: boolean | undefined
 }

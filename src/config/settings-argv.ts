@@ -20,10 +20,7 @@ export const settingName = (flagName: string): string =>
 
 /** The flags that are settings, by the name of the setting, in the order of help and docs. */
 export const settingFlags: ReadonlyMap<string, FlagDefinition> = new Map(
-  // The only deprecated names that were ever settings are those that are now feature gates.
-  [...flagTable, ...deprecatedFlags.filter(({ gate }) => gate !== undefined)]
-    .filter(isSetting)
-    .map((flag) => [settingName(flag.name), flag]),
+  flagTable.filter(isSetting).map((flag) => [settingName(flag.name), flag]),
 )
 
 function textOf({ kind }: FlagDefinition, value: unknown): string {
@@ -37,6 +34,17 @@ function textOf({ kind }: FlagDefinition, value: unknown): string {
   return String(value)
 }
 
+/** For one of etcd's older flag names, the error names the setting that replaces it. */
+function unknownSetting(name: string): TypeError {
+  const older = deprecatedFlags.find((flag) => settingName(flag.name) === name)
+  if (older === undefined || !isSetting(older)) return new TypeError(`no such setting: ${name}`)
+  const successor =
+    older.gate === undefined
+      ? settingName(older.successor)
+      : `featureGates: { ${older.gate}: true }`
+  return new TypeError(`no such setting: ${name}; use ${successor}`)
+}
+
 /**
  * Converts settings to command-line arguments, so that the same code parses and validates both.
  * Undefined values and empty lists are skipped. Throws for an unknown setting.
@@ -44,7 +52,7 @@ function textOf({ kind }: FlagDefinition, value: unknown): string {
 export function settingsArgv(settings: EtcdSettings): readonly string[] {
   return Object.entries(settings).flatMap(([name, value]) => {
     const flag = settingFlags.get(name)
-    if (flag === undefined) throw new TypeError(`no such setting: ${name}`)
+    if (flag === undefined) throw unknownSetting(name)
     const isGiven = value !== undefined && !(Array.isArray(value) && value.length === 0)
     return isGiven ? [`--${flag.name}=${textOf(flag, value)}`] : []
   })

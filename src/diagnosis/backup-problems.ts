@@ -14,16 +14,8 @@ export type BackupProblem = keyof typeof BACKUP_PROBLEMS
 
 /** The descriptions of a member's problems; empty if its backups work or are disabled. */
 export function backupProblemsOf(metrics: MemberMetrics): readonly string[] {
-  const has = (name: string, label: string, text: string): boolean =>
-    metrics.samples(name).some(({ labels, value }) => labels[label] === text && value > 0)
-  if (metrics.value('etcd_server_backup_problem') !== undefined) {
-    return Object.entries(BACKUP_PROBLEMS).flatMap(([reason, text]) =>
-      has('etcd_server_backup_problem', 'reason', reason) ? [text] : [],
-    )
-  }
-  // Releases up to 0.12.0 only count failures, which may have ended if there is a backup.
-  const hasNeverWorked =
-    has('etcd_server_backups_total', 'outcome', 'failure') &&
-    (metrics.value('etcd_server_backup_last_success_timestamp_seconds') ?? 0) === 0
-  return hasNeverWorked ? [BACKUP_PROBLEMS.snapshot_failing] : []
+  const present = metrics.samples('etcd_server_backup_problem').filter(({ value }) => value > 0)
+  return Object.entries(BACKUP_PROBLEMS).flatMap(([reason, text]) =>
+    present.some(({ labels }) => labels.reason === reason) ? [text] : [],
+  )
 }

@@ -46,7 +46,7 @@ interface Space {
   readonly isQuotaKnown: boolean
 }
 
-/** Undefined for etcd and for releases before 0.10.0, whose quota also counts reclaimable space. */
+/** Undefined for etcd, whose quota also counts reclaimable space. */
 const quotaUsageOf = ({ metrics }: Observation): number | undefined =>
   metrics?.value('etcd_server_quota_backend_used_bytes')
 

@@ -129,17 +129,6 @@ function checkEnforcement({ observations }: Examination): readonly Finding[] {
   return [{ severity: 'advice', about: listed(names), what, remedy }]
 }
 
-function checkHistoryEnforcement(examination: Examination): readonly Finding[] {
-  const limits = [...highest(examination, LIMIT).values()]
-  const names = examination.observations.flatMap(({ metrics, name }) =>
-    metrics?.value(BYTES) !== undefined && metrics.value(HISTORY) === undefined ? [name] : [],
-  )
-  if (names.length === 0 || !limits.some(({ of }) => of === 'history_bytes')) return []
-  const what = `History limits are not enforced for requests that are sent to ${listed(names)}.`
-  const remedy = 'upgrade those members to release 0.12.0 or later'
-  return [{ severity: 'advice', about: listed(names), what, remedy }]
-}
-
 /** A sentence that names the tenants with the most data; undefined if no tenant has any. */
 export function largestTenants(examination: Examination): string | undefined {
   const [live, history] = [highest(examination, BYTES), highest(examination, HISTORY)]
@@ -157,4 +146,4 @@ export function largestTenants(examination: Examination): string | undefined {
 }
 
 export const checkTenants = (examination: Examination): readonly Finding[] =>
-  [checkLimits, checkEnforcement, checkHistoryEnforcement].flatMap((check) => check(examination))
+  [checkLimits, checkEnforcement].flatMap((check) => check(examination))

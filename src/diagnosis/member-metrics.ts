@@ -10,8 +10,6 @@ interface Sample {
 const LINE = /^(\w+)(?:\{(.*)\})? (\S+)$/gm
 const LABEL = /(\w+)="((?:[^"\\]|\\.)*)"/g
 
-const RELEASE_WITHOUT_METRIC = '0.10.3 or earlier'
-
 const labelsOf = (text: string): Labels =>
   Object.fromEntries([...text.matchAll(LABEL)].map(([, name = '', value = '']) => [name, value]))
 
@@ -39,8 +37,7 @@ export class MemberMetrics {
 
   /** The release of this project that the member runs. Undefined if it runs etcd. */
   get release(): string | undefined {
-    if (!this.hasExtensions) return undefined
-    return this.samples('etcd_server_release')[0]?.labels.release ?? RELEASE_WITHOUT_METRIC
+    return this.samples('etcd_server_release')[0]?.labels.release
   }
 
   samples(name: string): readonly Sample[] {

@@ -17,8 +17,8 @@ export interface BootstrapStatus {
   readonly plannedId: ClusterId
   /** The id of the cluster that it is ready to bootstrap; undefined = it is not ready. */
   readonly agreedId: ClusterId | undefined
-  /** Its advertised client URLs; undefined = it runs 0.8.1 or older, which uses `plannedId`. */
-  readonly clientUrls: readonly string[] | undefined
+  /** Its advertised client URLs. */
+  readonly clientUrls: readonly string[]
 }
 
 /** What responds at the peer URLs of an initial member. */
@@ -184,11 +184,9 @@ class Agreement {
   }
 
   #chooseId(statuses: readonly (BootstrapStatus | undefined)[]): ClusterId {
-    const { plannedId, drawId } = this.#context
-    if (statuses.some((status) => status?.clientUrls === undefined)) return plannedId
     // The others remember the id if this member lost its disk after choosing it.
     const remembered = statuses.find((status) => status?.agreedId !== undefined)?.agreedId
-    return this.#agreedId ?? remembered ?? drawId()
+    return this.#agreedId ?? remembered ?? this.#context.drawId()
   }
 
   #publishStatus(): void {

@@ -14,7 +14,7 @@ const PROBE_TIMEOUT_MS = 2000
 /** The status of a member that has no data and is not an initial member. */
 export const JOINER_STATUS_TEXT = '{"isReady":false}\n'
 
-/** Releases up to 0.8.1 read `clusterId` and `isReady`, and write nothing else. */
+/** The response body at `BOOTSTRAP_STATUS_PATH`. */
 export function encodeBootstrapStatus({
   plannedId,
   agreedId,
@@ -35,11 +35,11 @@ function idIn(json: StatusJson, field: string): ClusterId | undefined {
 
 function parseStatus(json: StatusJson): BootstrapStatus | undefined {
   const plannedId = idIn(json, 'clusterId')
-  if (plannedId === undefined) return undefined
+  if (plannedId === undefined || !Array.isArray(json.clientUrls)) return undefined
   return {
     plannedId,
-    agreedId: json.isReady === true ? (idIn(json, 'agreedId') ?? plannedId) : undefined,
-    clientUrls: Array.isArray(json.clientUrls) ? json.clientUrls.map(String) : undefined,
+    agreedId: json.isReady === true ? idIn(json, 'agreedId') : undefined,
+    clientUrls: json.clientUrls.map(String),
   }
 }
 

@@ -38,7 +38,7 @@ export interface LeaderCalls {
   keepAlive(urls: readonly string[], id: bigint, done: (outcome: KeepAliveResult) => void): void
   /**
    * Renews several leases with one call. An outcome is undefined if the leader did not wait for it.
-   * `unsupported`: the leader runs etcd, or an older version of this program.
+   * `unsupported`: the leader runs etcd.
    */
   keepAliveBatch(
     urls: readonly string[],
@@ -68,7 +68,7 @@ export interface LeaderCalls {
   ): void
 }
 
-/** `silent`: no response. `unable`: the member runs etcd, or an older version of this program. */
+/** `silent`: no response. `unable`: the member runs etcd. */
 type SilenceResult = SilenceReport | 'silent' | 'unable'
 
 type Unreachable = {

@@ -58,10 +58,6 @@ export interface PeerNetwork {
   etcdVersionOf(id: MemberId): string | undefined
   /** Whether the peer is known to run this program; false until it was reached. */
   isOfThisProgram(id: MemberId): boolean
-  /**
-   * Whether the peer is known to accept segment files in a snapshot; false until it was reached.
-   */
-  acceptsSegments(id: MemberId): boolean
   /** Whether the peer is known to send no backend on request; false until it was reached. */
   ignoresBackendRequests(id: MemberId): boolean
 }

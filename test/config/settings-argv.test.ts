@@ -37,3 +37,9 @@ test.each([
   'constructor',
 ])('%s is rejected as a setting', (name) =>
   expect(() => settingsArgv({ [name]: 'x' })).toThrow(`no such setting: ${name}`))
+
+test.each([
+  ['experimentalInitialCorruptCheck', 'featureGates: { InitialCorruptCheck: true }'],
+  ['experimentalWatchProgressNotifyInterval', 'watchProgressNotifyInterval'],
+])('%s is rejected with its replacement', (name, replacement) =>
+  expect(() => settingsArgv({ [name]: true })).toThrow(`${name}; use ${replacement}`))

@@ -106,8 +106,8 @@ const CLUSTERS: Readonly<Record<string, Scenario>> = {
     play: playKills,
   },
   versions: {
-    title: 'this version, 0.8.1 and etcd, with snapshots in every direction',
-    programs: ['ours', 'released-0.8.1', 'etcd-3.7'],
+    title: 'this version, 1.0.0 and etcd, with snapshots in every direction',
+    programs: ['ours', 'released-1.0.0', 'etcd-3.7'],
     flags: [...FLAGS, ...SNAPSHOT_FLAGS],
     play: playMixedVersions,
   },

@@ -2,14 +2,14 @@
 # Builds each release in test/release/releases.txt for the upgrade and rollback tests, as etcd-released-VERSION,
 # etcdctl-released-VERSION and etcdutl-released-VERSION in DIRECTORY.
 # The first build of a release takes about a minute. The clone must have the commits of the releases.
-# With --recent, it builds only the releases that CI tests: 0.9.0, for data format 1, and the two newest.
+# With --recent, it builds only the releases that CI tests: the two newest.
 # Usage: test/external/released.sh DIRECTORY [--recent]
 set -euo pipefail
 mkdir -p "${1:?usage: test/external/released.sh DIRECTORY [--recent]}"
 DIRECTORY=$(cd "$1" && pwd)
 cd "$(dirname "$0")/../.."
 mapfile -t releases < <(grep '^[0-9]' test/release/releases.txt)
-if [ "${2:-}" = --recent ]; then releases=("$(grep '^0\.9\.0 ' test/release/releases.txt)" "${releases[@]: -2}"); fi
+if [ "${2:-}" = --recent ]; then releases=("${releases[@]: -2}"); fi
 
 for release in "${releases[@]}"; do
   read -r version commit _ <<<"$release"

@@ -23,7 +23,7 @@ const newEngine = (): Promise<KeyValueEngine> => promised((done) => newEngines()
 
 const files = new Map<number, Buffer>()
 const list: EngineEntry[] = []
-const streams: Buffer[] = []
+let stream: Buffer
 let rows: string
 
 /** Reads all rows, and all files as a snapshot does. */
@@ -73,17 +73,15 @@ beforeAll(async () => {
     files.set(id, Buffer.from(engine.segmentFiles.readSync({ id, offset: 0, length })))
   }
   for await (const entries of engineEntries(engine, SEGMENT_LIST_RANGE)) list.push(...entries)
-  for (const version of [1, 2] as const) {
-    const body = createSnapshotBody(await BackendView.open(engine), version)
-    const chunks: Uint8Array[] = []
-    for (let chunk = await body.next(); chunk; chunk = await body.next()) chunks.push(chunk)
-    streams.push(Buffer.concat(chunks))
-  }
+  const body = createSnapshotBody(await BackendView.open(engine))
+  const chunks: Uint8Array[] = []
+  for (let chunk = await body.next(); chunk; chunk = await body.next()) chunks.push(chunk)
+  stream = Buffer.concat(chunks)
   rows = await rowsIn(engine)
   expect(files.size).toBeGreaterThan(2)
   expect(list.length).toBeGreaterThan(files.size)
   expect(await rowsIn(await engineOf(files, list))).toBe(rows)
-  for (const stream of streams) expect(await rowsOfStream(stream)).toBe(rows)
+  expect(await rowsOfStream(stream)).toBe(rows)
 })
 
 test('a corrupt segment file is reported with its path, or has the right rows', async () => {
@@ -123,16 +121,15 @@ test('any segment list is read or rejected', async () => {
 })
 
 test('a corrupt snapshot stream is rejected', async () => {
-  for (const input of mutations(streams, CASES)) {
-    const isIntact = streams.some((stream) => stream.equals(input))
+  for (const input of mutations([stream], CASES)) {
+    const isIntact = stream.equals(input)
     const found = await rowsOfStream(input).catch((error) => void expectDeliberate(error))
     expect(found).toBe(isIntact ? rows : undefined)
   }
 })
 
 test('any snapshot stream with a valid checksum is read or rejected', async () => {
-  const bodies = streams.map((stream) => stream.subarray(0, -4))
-  for (const body of mutations(bodies, CASES)) {
+  for (const body of mutations([stream.subarray(0, -4)], CASES)) {
     const input = Buffer.concat([body, Buffer.alloc(4)])
     input.writeUInt32LE(crc32c(body), body.length)
     await rowsOfStream(input).catch(expectDeliberate)

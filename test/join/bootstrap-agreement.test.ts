@@ -193,11 +193,3 @@ test('a URL of --join that stays unreachable delays the bootstrap, with a warnin
     'bootstrapping a new cluster although URLs of --join are unreachable',
   )
 })
-
-test.each([1, 3])('with 0.8.1 as member %i the id follows from the flags', async (old) => {
-  const founders = new Founders(3, 1)
-  const note = { plannedId: PLANNED, agreedId: PLANNED, clientUrls: undefined }
-  founders.states.set(old, { kind: 'waiting', ...note })
-  await Promise.all([1, 2, 3].filter((one) => one !== old).map((one) => founders.start(one)))
-  expect(founders.ids).toEqual([PLANNED, PLANNED])
-})

@@ -15,7 +15,7 @@ import {
   buildImage,
   buildRevisionImage,
   type Image,
-  REVISION_0_8_1,
+  REVISION_1_0_0,
   VERSION,
 } from './support/images.js'
 import { Writer } from './support/writer.js'
@@ -30,7 +30,7 @@ let ca: OpensslAuthority
 
 beforeAll(async () => {
   image = await buildImage(TAG)
-  await startCluster({ images: [image, await buildRevisionImage(REVISION_0_8_1, '0.8.1')] })
+  await startCluster({ images: [image, await buildRevisionImage(REVISION_1_0_0, '1.0.0')] })
   await addVolumes(1, 30)
   await createNamespace(CLIENTS)
   ca = new OpensslAuthority(join(directory, 'ca'))
@@ -160,10 +160,10 @@ describe('a release with TLS, authentication and backups', () => {
   })
 })
 
-/** Applies an example manifest of release 0.8.1. */
+/** Applies an example manifest of release 1.0.0. */
 async function applyReleased(release: Release, file: string): Promise<void> {
   await createNamespace(release.namespace)
-  const manifest = await run('git', ['show', `${REVISION_0_8_1}:examples/${file}`])
+  const manifest = await run('git', ['show', `${REVISION_1_0_0}:examples/${file}`])
   await release.kubectl(['apply', '--filename=-'], manifest.replace('cpu: 200m', 'cpu: 10m'))
   await release.kubectl(['rollout', 'status', 'statefulset/etcd', '--timeout=10m'])
 }
@@ -171,14 +171,13 @@ async function applyReleased(release: Release, file: string): Promise<void> {
 const ADOPT = ['--take-ownership', '--force-conflicts']
 const ORPHAN = ['delete', 'statefulset/etcd', '--cascade=orphan']
 
-describe('the TLS manifest of 0.8.1', () => {
+describe('the TLS manifest of 1.0.0', () => {
   const release = new Release('adopted')
   let writer: Writer
 
   test('is adopted by the chart, which upgrades its members', async () => {
     await createNamespace('adopted')
-    const oldNames = [...release.podNames(5).map((pod) => `${pod}.etcd`), 'etcd-client']
-    await putSecret('adopted', 'etcd-tls', certificate(ca, [...oldNames, ...release.dnsNames]))
+    await putSecret('adopted', 'etcd-tls', certificate(ca, ['etcd-client', ...release.dnsNames]))
     await applyReleased(release, 'kubernetes-tls.yaml')
     const endpoints = [`https://${release.address}`]
     const name = 'adopted'
@@ -200,7 +199,6 @@ describe('the TLS manifest of 0.8.1', () => {
     for (const id of Object.values(await release.memberIds())) expect(before).toContain(id)
     await remoteEtcdctl(name, [...list.slice(0, -2), 'endpoint', 'health', '--cluster'])
 
-    // The replacement has a long peer URL, while the others keep their short ones.
     await release.loseVolume('etcd-2')
     await release.settled(3)
     await writer.check(release.etcdctl)
@@ -251,7 +249,7 @@ describe('the TLS manifest of 0.8.1', () => {
   })
 })
 
-describe('the plain manifest of 0.8.1', () => {
+describe('the plain manifest of 1.0.0', () => {
   const release = new Release('plain')
   let writer: Writer
 

@@ -302,7 +302,6 @@ export class MemberGroup {
       activeSinceMs: (id) => ([undefined, this.hosts[at]].includes(reach(id)) ? undefined : 0),
       isOfEtcd: (id) => !this.hosts.some(({ member }) => member.id === id),
       etcdVersionOf: () => undefined,
-      acceptsSegments: () => true,
       ignoresBackendRequests: () => false,
       refusesConnections: (id) => this.refusing.has(id),
       roundTripMs: () => undefined,

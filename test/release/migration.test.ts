@@ -1,78 +1,56 @@
-// Goal: the migration to data format 2 loses nothing, wherever it is interrupted, and never copies corrupt data. Method: the
-// last release writes a directory once. Each test starts the working tree on a copy, and compares HashKV with the release's.
-import {
-  cpSync,
-  existsSync,
-  readdirSync,
-  readFileSync,
-  renameSync,
-  rmSync,
-  writeFileSync,
-} from 'node:fs'
+// Goal: the migration to data format 2 loses nothing, wherever it is interrupted, and never copies corrupt data. Method:
+// each test starts the working tree on a recorded directory of format 1, and compares HashKV with the recorded one.
+import { existsSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, afterEach, beforeAll, beforeEach, expect, test } from 'vitest'
-import { SimpleClient } from '../../src/client/index.js'
 import { INSTALLING, LIVE, RECEIVING } from '../../src/store/backend/engine-names.js'
 import { Cluster } from '../interop/support/cluster.js'
+import { unpackDirectory } from '../interop/support/directory-archive.js'
 import { logsOnFailure } from '../interop/support/logs-on-failure.js'
 import { MemberProcess } from '../interop/support/member-process.js'
 import { describeWith } from '../interop/support/requirements.js'
 import { pause, until } from '../interop/support/until.js'
 import { MemoryGroup, whyNoMemoryGroup } from '../memory/support/memory-group.js'
+import { etcdutl } from './support/versions.js'
 
-const RELEASE = 'released-0.9.0'
-const MEGABYTES = Number(process.env.MIGRATION_MEGABYTES ?? 24)
+/**
+ * Written by 0.9.0: 24 MB of values, a deletion, a compaction, and enough rows for a persisted key index. It has a Raft
+ * snapshot, so replaying the WAL cannot make up for lost rows.
+ */
+const RECORDED = join(import.meta.dirname, '../golden/stored-data/format-1/large.gz')
+/** HashKV, as that release reported it. */
+const HASH = '1579200194'
 const KILLS = Number(process.env.MIGRATION_KILLS ?? 4)
-const KILL_WITHIN_MS = 15 * MEGABYTES
+const KILL_WITHIN_MS = 360
 
-describeWith(['daemon', 'etcdctl', `etcd-${RELEASE}`], 'the migration to data format 2', () => {
+describeWith(['daemon', 'etcdctl'], 'the migration to data format 2', () => {
   let cluster: Cluster
   let old: MemberProcess
-  let expected: ReadonlySet<string>
-  const saved = (): string => join(cluster.directory, 'saved')
   const pathOf = (...names: readonly string[]): string => join(old.dataDir, 'member', ...names)
   const format = (): string => readFileSync(pathOf('format'), 'utf8').trim()
 
   function start(changes: Partial<MemberProcess['options']> = {}): MemberProcess {
-    const member = new MemberProcess({ ...old.options, kind: 'ours', ...changes })
+    const member = new MemberProcess({ ...old.options, ...changes })
     cluster.members[0] = member
     member.start(cluster.joinFlags())
     return member
   }
 
-  async function expectSameData(): Promise<void> {
-    await cluster.healthy()
-    expect(await cluster.hashes()).toEqual(expected)
-  }
-
   async function expectMigrated(): Promise<void> {
-    await expectSameData()
+    await cluster.healthy()
+    expect(await cluster.hashes()).toEqual(new Set([HASH]))
     expect(readdirSync(pathOf()).filter((name) => name.startsWith(LIVE))).toEqual([LIVE])
     expect([format(), existsSync(pathOf(LIVE, 'segments'))]).toEqual(['2', true])
   }
 
   beforeAll(async () => {
-    // With a Raft snapshot, replaying the WAL cannot make up for lost rows.
-    cluster = await Cluster.start({
-      name: 'migration',
-      kinds: [RELEASE],
-      flags: ['--snapshot-count=20'],
-    })
-    old = cluster.member(`${RELEASE}1`)
-    const client = new SimpleClient({ endpoints: [old.clientUrl], timeoutMs: 60_000 })
-    for (let at = 0; at < MEGABYTES * 10; at++) {
-      await client.put(`key/${at % (MEGABYTES * 8)}`, String(at).padEnd(100_000, 'v'))
-    }
-    await client.delete('key/0')
-    await client.close()
-    await cluster.ctl(['compaction', '10', '--physical'])
-    expected = await cluster.hashes()
+    cluster = await Cluster.start({ name: 'migration', kinds: ['ours'] })
+    old = cluster.member('ours1')
     await old.stop()
-    renameSync(old.dataDir, saved())
-  }, 600_000)
+  })
   beforeEach(() => {
     for (const path of [old.dataDir, old.logFile]) rmSync(path, { recursive: true, force: true })
-    cpSync(saved(), old.dataDir, { recursive: true })
+    unpackDirectory(RECORDED, old.dataDir)
   })
   afterEach(() => cluster.members[0]?.kill())
   afterAll(() => cluster?.destroy())
@@ -81,11 +59,12 @@ describeWith(['daemon', 'etcdctl', `etcd-${RELEASE}`], 'the migration to data fo
   const crashAt = (failpoint: string): Promise<unknown> =>
     start({ environment: { GOFAIL_FAILPOINTS: `${failpoint}=panic("crash")` } }).ended()
 
-  test('leaves the directory to the release until the copy is complete', async () => {
+  test('keeps format 1 until the copy is complete, and then starts over', async () => {
     await crashAt('migrateBeforeSwitch')
     expect([format(), existsSync(pathOf(RECEIVING))]).toEqual(['1', true])
-    start({ kind: RELEASE })
-    await expectSameData()
+    expect(await etcdutl('ours', 'hashkv', old.dataDir)).toContain(HASH)
+    start()
+    await expectMigrated()
   })
 
   test('is completed after a crash between the copy and its installation', async () => {

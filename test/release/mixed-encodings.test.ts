@@ -66,9 +66,7 @@ async function stateOf(member: MemberProcess) {
   return { revision: header?.revision, kvs, users, roles, permissions, authRevision, leaseIds }
 }
 
-/** 0.12.0 is the last release that proposed requests as they were encoded. CI does not build it. */
-const version = process.env.SAMPLE_CASES === 'true' ? RELEASES.at(-1)?.version : '0.12.0'
-const released = `released-${version}` as const
+const released = `released-${RELEASES.at(-1)?.version}` as const
 
 describeWith(['daemon', 'etcdctl', ...PEERS, `etcd-${released}`], 'a mixed cluster', () => {
   test('applies unusual encodings as etcd 3.7 does, on every member', async () => {

@@ -1,6 +1,6 @@
-// Goal: no export, command, flag, metric or error code of the last release disappears. Method:
-// compare the reference pages with those of the release's commit. Other tests keep the pages equal
-// to the code, but accept a removal once the page has been regenerated.
+// Goal: no export, command, flag, metric or error code of the last release disappears by accident.
+// Method: compare the reference pages with those of the release's commit. Other tests keep the pages
+// equal to the code, but accept a removal once the page has been regenerated.
 import { execFileSync } from 'node:child_process'
 import { readFileSync } from 'node:fs'
 import { join, resolve } from 'node:path'
@@ -8,6 +8,23 @@ import { expect, test } from 'vitest'
 import { RELEASES } from '../../tools/check/releases.mjs'
 
 const root = resolve(import.meta.dirname, '../..')
+
+/**
+ * The intended removals. `name` matches the names that the test would report, which start with
+ * their scope. A row has no effect once the next release is pinned.
+ */
+const REMOVED: readonly Readonly<{ page: string; name: RegExp; reason: string }>[] = [
+  {
+    page: 'docs/man/etcdutl.1',
+    name: /downgrade\\-format/,
+    reason: 'every release that a member can roll back to reads data format 2',
+  },
+  {
+    page: 'docs/reference/errors.md',
+    name: /^ DELETION_TOO_LARGE$/,
+    reason: 'no release since 1.1.0 sends this error',
+  },
+]
 
 const COMMANDS_AND_FLAGS =
   /(?<scope>^\.SH .*(?:FLAGS|OPTIONS)|(?<=^\\fB)[a-z][^\n[<]*?(?= [[<]|\\fR))|(?<=^\\fB.*)\\-\\-(?:\w|\\-)+/gm
@@ -40,5 +57,7 @@ test.each([
   const released = namesIn(execFileSync('git', args, { cwd: root, encoding: 'utf8' }), pattern)
   const current = new Set(namesIn(readFileSync(join(root, path), 'utf8'), pattern))
   expect(released.length).toBeGreaterThan(15)
-  expect(released.filter((name) => !current.has(name))).toEqual([])
+  const isIntended = (name: string): boolean =>
+    REMOVED.some((row) => row.page === path && row.name.test(name))
+  expect(released.filter((name) => !current.has(name) && !isIntended(name))).toEqual([])
 })

@@ -1,5 +1,5 @@
 // Goal: a cluster of each earlier release can be upgraded one member at a time while clients write, and rolled back the same
-// way, without losing data. Method: three members store every kind of data; releases that implement the same etcd version
+// way, without losing data. Method: three members store every kind of data; up to three releases
 // share a cluster. Each member is stopped and restarted with the other version on the same data directory, the leader last.
 import { afterEach, expect, test } from 'vitest'
 import { API_VERSION } from '../../src/base/version.js'
@@ -12,13 +12,7 @@ import { LightWriter } from '../interop/support/scenarios/light-writer.js'
 import { until } from '../interop/support/until.js'
 import { sampled } from '../support/sampled.js'
 import { CONTENT_FLAGS, StoredContent } from './support/stored-content.js'
-import {
-  apiVersionOf,
-  downgradeTo,
-  isAtLeast,
-  restartAs,
-  untilClusterVersion,
-} from './support/versions.js'
+import { apiVersionOf, downgradeTo, restartAs, untilClusterVersion } from './support/versions.js'
 
 /** Writes between two restarts, so that each member has entries to catch up with. */
 const WRITES_BETWEEN = 60
@@ -52,12 +46,9 @@ async function replaceAll(
 }
 
 const versions = RELEASES.map(({ version }) => version)
-const since37 = versions.slice(0, -2).filter((version) => isAtLeast(version, '0.4.0'))
-/** All but the two newest releases: those that implement etcd 3.5, and then the others in threes. */
-const groups = [versions.filter((version) => !isAtLeast(version, '0.4.0'))]
-for (let end = since37.length % 3 || 3; end <= since37.length; end += 3) {
-  groups.push(since37.slice(Math.max(0, end - 3), end))
-}
+const older = versions.slice(0, -2)
+/** All but the two newest releases, in threes. */
+const groups = older.flatMap((_, at) => (at % 3 === 0 ? [older.slice(at, at + 3)] : []))
 
 // A sample has only the two newest releases.
 for (const group of [...sampled(groups, 0), versions.slice(-2)]) {
@@ -76,7 +67,7 @@ for (const group of [...sampled(groups, 0), versions.slice(-2)]) {
     test('is upgraded and rolled back under load, and loses nothing', async () => {
       cluster = await Cluster.start({ name: 'upgrade', kinds, flags: CONTENT_FLAGS })
       const releasedApi = await apiVersionOf(cluster)
-      const content = new StoredContent(cluster, group[0] ?? '')
+      const content = new StoredContent(cluster)
       await content.create({ withAuth: false })
       writer = new LightWriter(cluster.endpoints)
       writer.start()

@@ -1,10 +1,10 @@
 export interface Release {
   readonly version: string
   readonly commit: string
-  /** Path of the release's recorded public surface, or of its diff. Old releases have none. */
-  readonly surface: string | undefined
+  /** Path of the release's recorded public surface, or of its diff. */
+  readonly surface: string
   /** Path of the list of intended differences from that surface. */
-  readonly changes: string | undefined
+  readonly changes: string
 }
 
 /** The releases that the working tree must stay compatible with, oldest first. */

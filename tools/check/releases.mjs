@@ -4,7 +4,7 @@ import { resolve } from 'node:path'
 import { applyDiff } from './apply-diff.mjs'
 
 const root = resolve(import.meta.dirname, '../..')
-const golden = (name) => name && resolve(root, 'test/golden', name)
+const golden = (name) => resolve(root, 'test/golden', name)
 
 export const RELEASES = readFileSync(resolve(root, 'test/release/releases.txt'), 'utf8')
   .split('\n')

@@ -25,7 +25,7 @@ function effect(flag: FlagDefinition): string {
 
 /** The versions of etcd that have a flag. */
 function versions({ since, until, firstRelease }: FlagDefinition): string {
-  if (since === undefined) return `none (added in ${firstRelease})`
+  if (since === undefined) return firstRelease ? `none (added in ${firstRelease})` : 'none'
   if (until === undefined) return `${since}+`
   return since === until ? since : `${since} to ${until}`
 }

@@ -22,8 +22,6 @@ const V3 = `A client receives the message and the gRPC status. The messages in t
 const NOT_IN_ETCD: Readonly<Partial<Record<ErrorCode, string>>> = {
   TENANT_LIMIT:
     'A [tenant](../operate/tenants.md) has reached a limit. The actual message names both: `etcdserver: tenant NAME has reached its limit of …`.',
-  DELETION_TOO_LARGE:
-    'The member runs 0.15.0 or 1.0.0, and is too near its memory limit for this deletion. Nothing was deleted. Later releases do not send this error.',
   DISK_FULL:
     'The member is a follower whose [disk stays full](../operate/member-health.md#clients-of-a-full-follower). Retry on another member.',
   DOWNGRADE_UNKNOWN_TO_MEMBER:

@@ -1,5 +1,4 @@
 import type { FlagDefinition } from '../../src/config/flags/flag-definition.js'
-import { deprecatedFlags } from '../../src/config/flags/flag-table.js'
 import { settingFlags } from '../../src/config/settings-argv.js'
 
 const LINE_LENGTH = 100
@@ -35,9 +34,7 @@ function typeOf({ name, kind, choices = [] }: FlagDefinition): string {
 function settingLines([name, flag]: readonly [string, FlagDefinition]): readonly string[] {
   const shown = flag.shown ?? flag.default
   const help = flag.help === '' ? `As \`--${flag.name}\`.` : flag.help
-  const older = deprecatedFlags.find((one) => one.name === flag.name)
-  const advice = older?.gate && `\n@deprecated Use \`featureGates: { ${older.gate}: true }\`.`
-  const text = (shown === '' ? help : `${help}\nDefault \`${shown}\`.`) + (advice ?? '')
+  const text = shown === '' ? help : `${help}\nDefault \`${shown}\`.`
   const line = `  /** ${text.replaceAll('\n', ' ')} */`
   const lines = text.split('\n').map((one) => `   * ${one}`)
   const field = `  readonly ${name}?: ${typeOf(flag)} | undefined`

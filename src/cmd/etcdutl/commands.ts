@@ -1,5 +1,6 @@
 import { API_VERSION, SERVER_VERSION } from '../../base/version.js'
 import type { Command } from '../../cli/command.js'
+import { CommandFailure } from '../../cli/command-failure.js'
 import type { Flag } from '../../cli/flag.js'
 import { ETCD_VERSIONS } from './backend/etcd-versions.js'
 import { completionCommands } from './completion.js'
@@ -209,12 +210,15 @@ const exportCommand: Command<Run> = {
 const downgradeFormat: Command<Run> = {
   use: 'downgrade-format',
   isExtension: true,
-  short: 'Converts a data directory to the format of releases before 0.10.0',
-  long:
-    'Converts the backend of a stopped member to data format 1, in place, so that a release\n' +
-    'before 0.10.0 can start on it. Needs free disk space for a second copy of the backend.\n',
-  flags: [requiredDir('Required. A data directory not in use by etcd.')],
-  run: async (read, tools) => (await import('./datadir/run.js')).downgrade(read, tools),
+  isHidden: true,
+  short: 'Removed',
+  flags: [text('data-dir', 'Path to the data directory')],
+  run: async () => {
+    throw new CommandFailure(
+      'downgrade-format was removed: roll back to release 1.0.0 or later, which reads the data ' +
+        'directory without a conversion',
+    )
+  },
 }
 
 const migrate: Command<Run> = {

@@ -36,7 +36,6 @@ export const clusteringFlags = [
   {
     name: 'join',
     kind: 'list',
-    firstRelease: '0.3.0',
     help:
       'URLs of a running cluster to join automatically, or to rejoin after data loss. A member\n' +
       'that has data starts normally; if it was removed, it sets its data aside and rejoins.\n' +
@@ -46,16 +45,14 @@ export const clusteringFlags = [
   {
     name: 'join-token',
     kind: 'text',
-    firstRelease: '0.3.0',
     help: "Token from 'etcdctl member invite', for --join when authentication is enabled.",
   },
   {
     name: 'join-user',
     kind: 'text',
-    firstRelease: '0.3.0',
     help: 'User with the root role for --join, instead of a token.',
   },
-  { name: 'join-password', kind: 'text', firstRelease: '0.3.0', help: 'Password of --join-user.' },
+  { name: 'join-password', kind: 'text', help: 'Password of --join-user.' },
   {
     name: 'advertise-client-urls',
     kind: 'urls',

@@ -68,39 +68,34 @@ export const featuresFlags = [
       'Maximum number of learners in the cluster.\n' +
       'The value of the member that receives the request to add a learner applies on all ' +
       'members.\n' +
-      'etcd and releases before 0.10.0 each apply their own value. In a cluster that has or had\n' +
+      'Members that run etcd each apply their own value. In a cluster that has or had\n' +
       'such members, give every member the highest value that the cluster has had.',
   },
   {
     name: 'redirect-clients',
     kind: 'boolean',
-    firstRelease: '0.11.0',
     default: 'true',
     help: 'While this member is unhealthy, move gRPC clients to their other endpoints.',
   },
   {
     name: 'leader-priority',
     kind: 'uint32',
-    firstRelease: '0.12.0',
     default: '0',
     help: 'Prefer this member as the leader over healthy voters with a lower value.',
   },
   {
     name: 'auto-promote-learners',
     kind: 'boolean',
-    firstRelease: '0.9.0',
     help: 'While this member is the leader, promote learners to voters once they have caught up.',
   },
   {
     name: 'permanent-learners',
     kind: 'list',
-    firstRelease: '0.9.0',
     help: 'Names of learners that neither --auto-promote-learners nor --join promotes.',
   },
   {
     name: 'replace-dead-members-after',
     kind: 'duration',
-    firstRelease: '0.5.0',
     default: '0s',
     help:
       'Remove a member that has been unreachable for this long, once a replacement has joined\n' +
@@ -134,34 +129,29 @@ export const featuresFlags = [
   {
     name: 'backup-dir',
     kind: 'text',
-    firstRelease: '0.2.0',
     help: 'Directory or s3://bucket/prefix for automatic backups of this member. Empty: disabled.',
   },
   {
     name: 'backup-interval',
     kind: 'duration',
-    firstRelease: '0.2.0',
     default: '24h0m0s',
     help: 'Interval between automatic backups.',
   },
   {
     name: 'backup-log-interval',
     kind: 'duration',
-    firstRelease: '0.2.0',
     default: '1m0s',
     help: 'Maximum lag of the WAL archive, which allows point-in-time recovery (0s: no archive).',
   },
   {
     name: 'backup-retention',
     kind: 'integer',
-    firstRelease: '0.2.0',
     default: '7',
     help: 'Number of automatic backups to retain.',
   },
   {
     name: 'backup-compression',
     kind: 'choice',
-    firstRelease: '0.11.0',
     default: 'none',
     choices: ['none', 'gzip'],
     help: "Compression of automatic backups and the WAL archive: 'none' or 'gzip'.",
@@ -169,7 +159,6 @@ export const featuresFlags = [
   {
     name: 'backup-encryption-recipients',
     kind: 'list',
-    firstRelease: '0.11.0',
     help: 'Comma-separated age public keys to encrypt automatic backups and the WAL archive for.',
   },
 ] as const satisfies readonly FlagRow[]

@@ -104,7 +104,6 @@ export const memberFlags = [
     name: 'memory-limit',
     kind: 'integer',
     unit: 'bytes',
-    firstRelease: '0.2.0',
     default: '0',
     help:
       "Memory limit of the process in bytes (0: the container's limit). Caches are sized\n" +
@@ -113,7 +112,6 @@ export const memberFlags = [
   {
     name: 'client-threads',
     kind: 'integer',
-    firstRelease: '0.5.0',
     default: '0',
     help:
       'Number of worker threads for client connections (0: none). -1: one per two CPU cores,\n' +
@@ -122,7 +120,6 @@ export const memberFlags = [
   {
     name: 'runtime-tuning',
     kind: 'boolean',
-    firstRelease: '0.9.0',
     default: 'true',
     help:
       'Use V8 flags, forced garbage collection and undocumented Node.js APIs to save CPU time\n' +
@@ -149,7 +146,6 @@ export const memberFlags = [
   {
     name: 'auto-disarm-nospace',
     kind: 'boolean',
-    firstRelease: '0.10.0',
     help:
       'While this member is the leader, disarm the NOSPACE alarm once the backend of every\n' +
       'member is at most 75% of its quota.',
@@ -157,7 +153,6 @@ export const memberFlags = [
   {
     name: 'auto-repair',
     kind: 'boolean',
-    firstRelease: '0.11.0',
     default: 'true',
     help:
       'Replace a corrupt or missing backend with a copy from another member or from the WAL.\n' +
@@ -257,7 +252,6 @@ export const memberFlags = [
   {
     name: 'enable-console',
     kind: 'boolean',
-    firstRelease: '0.2.0',
     default: 'true',
     help: 'Serve the web console at /console/. Requires --enable-grpc-gateway.',
   },

@@ -47,7 +47,6 @@ export const securityFlags = [
   {
     name: 'client-cert-allowed-cn',
     kind: 'list',
-    firstRelease: '0.4.0',
     yaml: ['client-transport-security', 'allowed-cn'],
     differs: 'etcd has this setting only in the configuration file.',
     help: 'Allowed common names (CN) of client certificates.',
@@ -153,7 +152,6 @@ export const securityFlags = [
   {
     name: 'certificate-recheck-interval',
     kind: 'duration',
-    firstRelease: '0.2.0',
     default: '0s',
     help:
       'Interval at which the certificates of open connections are verified again. Connections\n' +
@@ -222,7 +220,6 @@ export const authFlags = [
   {
     name: 'auth-failure-delay',
     kind: 'duration',
-    firstRelease: '0.2.0',
     default: '100ms',
     help:
       'Login delay for a user after five wrong passwords from one address.\n' +
@@ -231,13 +228,11 @@ export const authFlags = [
   {
     name: 'audit-log',
     kind: 'text',
-    firstRelease: '0.2.0',
     help: "Audit log file, or 'stderr', with one line per client request. Empty: disabled.",
   },
   {
     name: 'audit-log-level',
     kind: 'choice',
-    firstRelease: '0.2.0',
     default: 'write',
     choices: ['none', 'write', 'all', 'denied'],
     help: "Requests to record in --audit-log. 'write': writes and denied requests.",
@@ -245,7 +240,6 @@ export const authFlags = [
   {
     name: 'audit-log-on-failure',
     kind: 'choice',
-    firstRelease: '0.2.0',
     default: 'drop',
     choices: ['drop', 'block'],
     help:

@@ -104,7 +104,7 @@ export const encodeMembers = (members: readonly ClusterMember[]): string =>
 
 /**
  * The context of a ConfChange that adds `member` at runtime. For a learner, it records the
- * proposer's `--max-learners` in a field that etcd and releases before 0.10.0 ignore.
+ * proposer's `--max-learners` in a field that etcd ignores.
  */
 export function encodeAddContext(member: ClusterMember, learnersMax?: number): string {
   const hasLimit = member.isLearner && Number.isSafeInteger(learnersMax)

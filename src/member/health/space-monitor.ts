@@ -28,7 +28,7 @@ const SNAPSHOT_BACKOFF_TIMEOUTS = 10
 /** Larger snapshot budgets are reported as this value, which also stands for an unknown budget. */
 const BUDGET_BYTES_MAX = 2 ** 40
 
-/** `unknown`: the member reports nothing, like etcd and releases before 0.11.0. */
+/** `unknown`: the member reports nothing, like etcd. */
 type PeerSpace = 'ample' | 'low' | 'unknown'
 
 /** What a follower's last heartbeat response said. */

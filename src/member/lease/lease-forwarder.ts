@@ -45,7 +45,7 @@ class Route {
   readonly retries: LeaseRequest[] = []
   batchCalls = 0
   singleCalls = 0
-  /** False for etcd and for older releases, once the first batch has been rejected. */
+  /** False for etcd, once the first batch has been rejected. */
   acceptsBatches = true
 
   constructor(leaderId: MemberId) {

@@ -13,7 +13,7 @@ interface Route {
 
 /**
  * Asks for a backend that has applied at least `index`. Raft never sends this message type between
- * members, so etcd and earlier releases ignore it.
+ * members, so etcd ignores it.
  */
 export const backendRequest = (route: Route, index: LogIndex): Message =>
   createMessage({ ...route, type: 'MsgSnapStatus', index })

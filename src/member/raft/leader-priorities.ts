@@ -14,7 +14,7 @@ export const TRANSFER_CAUSE = { other: logIndex(0), operator: logIndex(1), fault
 
 /** What this member has last heard from a peer. */
 interface Report {
-  /** False for etcd and releases before 0.12.0. */
+  /** False for etcd. */
   readonly hasPriority: boolean
   readonly priority: number
   readonly timeoutUnits: number
@@ -132,7 +132,7 @@ export class LeaderPriorities {
   rankSuccessors(): void {
     const { current, id: self } = this.#options
     const others = current.confState.voters.filter((id) => id !== self)
-    // An older release campaigns by its id, which could collide with an assigned rank.
+    // A member that reports no priority ignores ranks, so its campaign could collide with another.
     const obeysRank = (id: MemberId): boolean => this.#reports.get(id)?.hasPriority !== false
     const isRanked = this.#hasPreferences && others.every(obeysRank)
     this.#successors = isRanked ? others.sort((a, b) => this.compare(a, b) || Number(a - b)) : []

@@ -57,7 +57,7 @@ export class BackendFetch {
     this.#warningDueMs = this.#after(WARNING_INTERVAL / 2)
   }
 
-  /** Whether every peer is known to run etcd or an earlier release. */
+  /** Whether every peer is known to run etcd. */
   get isUnsupported(): boolean {
     const { goal, network } = this.#options
     return !this.#isReceiving && goal.peerIds.every((id) => network.ignoresBackendRequests(id))

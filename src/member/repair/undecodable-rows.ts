@@ -17,8 +17,8 @@ const DECODERS: readonly (readonly [Bucket, (row: EngineEntry) => unknown])[] = 
 
 /**
  * Whether a start would fail on a lease, user, role or alarm. A peer that does not verify its
- * tables, as in release 0.11.0, sends such rows with valid checksums. The rows are checked one by
- * one, because a list of them may not fit into memory.
+ * tables sends such rows with valid checksums. The rows are checked one by one, because a list
+ * of them may not fit into memory.
  */
 export async function hasUndecodableRows(engine: KeyValueEngine): Promise<boolean> {
   for (const [bucket, decode] of DECODERS) {

@@ -27,7 +27,7 @@ const HANDLED: ReadonlySet<Message['type']> = new Set([
 export type FetchOutcome =
   /** The backend is staged. Its sender knew in `term` that the snapshot's entry was committed. */
   | Readonly<{ kind: 'staged'; snapshot: Snapshot; term: Term; from: MemberId }>
-  /** All peers run etcd or an earlier release. */
+  /** All peers run etcd. */
   | Readonly<{ kind: 'unsupported' }>
   /** The goal is no longer needed. */
   | Readonly<{ kind: 'cancelled' }>

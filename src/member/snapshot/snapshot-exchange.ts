@@ -87,9 +87,8 @@ export class SnapshotExchange {
     let taken: CapturedSnapshot | undefined
     let sent = message
     this.#receivers.add(message.to)
-    // Only this program reads the native formats; any other or unknown peer gets etcd's format.
-    const own = network.acceptsSegments(message.to) ? 'segments' : 'rows'
-    const form = network.isOfThisProgram(message.to) ? own : 'etcd'
+    // Only this program reads the native format; any other or unknown peer gets etcd's format.
+    const form = network.isOfThisProgram(message.to) ? 'segments' : 'etcd'
     const fail = (failure: Error | undefined, body: SnapshotBody | undefined): void => {
       body?.close()
       this.#receivers.delete(message.to)

@@ -198,10 +198,6 @@ export class PeerTransport implements PeerNetwork {
     return this.#peers.get(id)?.program === 'this'
   }
 
-  acceptsSegments(id: MemberId): boolean {
-    return this.#peers.get(id)?.acceptsSegments === true
-  }
-
   ignoresBackendRequests(id: MemberId): boolean {
     return this.#peers.get(id)?.ignoresBackendRequests === true
   }

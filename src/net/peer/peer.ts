@@ -106,10 +106,6 @@ export class Peer {
     return this.#status.etcdVersion
   }
 
-  get acceptsSegments(): boolean {
-    return this.#status.acceptsSegments
-  }
-
   get ignoresBackendRequests(): boolean {
     return this.#status.ignoresBackendRequests
   }

@@ -19,7 +19,6 @@ import type { FileSpan, SegmentFiles } from '../../ports/segment-files.js'
 import { CorruptSegment, UnreadableSegment } from '../../store/segments/corrupt-segment.js'
 import { DescriptorCache } from './descriptor-cache.js'
 import { DirectReader } from './direct-reader.js'
-import { writeFormatMarker } from './format-marker.js'
 import { ReadBudget } from './read-budget.js'
 import { statPath } from './stat-path.js'
 import { syncDirectory } from './sync-directory.js'
@@ -116,7 +115,6 @@ export class SegmentDirectory implements SegmentFiles {
 
   async #create(id: number): Promise<void> {
     this.#assertOpen()
-    await writeFormatMarker(dirname(this.#directory))
     await mkdir(this.#directory, { recursive: true, mode: 0o700 })
     await (await open(this.pathOf(id), 'w', 0o600)).close()
     this.#unnamed.add(id)

@@ -58,7 +58,7 @@ export function recordStoreFormat(disk: Disk, directory: string): void {
 }
 
 /** Replaces the format file atomically and durably. */
-export function writeStoreFormat(disk: Disk, directory: string, format: number): void {
+function writeStoreFormat(disk: Disk, directory: string, format: number): void {
   const path = join(directory, STORE_FORMAT_NAME)
   const unfinished = `${path}.tmp`
   const file = disk.open(unfinished, { create: true, isDurable: true })

@@ -3,7 +3,6 @@
  * crashes the process, and other corruption is rewritten with a valid checksum.
  */
 import { dirname, join } from 'node:path'
-import { FORMAT_MARKER } from '../../platform/fs/format-marker.js'
 import { checkTable } from '../../platform/leveldb/format/level-format.js'
 import { type Manifest, readManifest } from '../../platform/leveldb/format/manifest-reader.js'
 import { userKey } from '../../platform/leveldb/format/table-reader.js'
@@ -15,6 +14,8 @@ import { type FileRepair, remove, setAside } from './file-repairs.js'
 
 /** The file in which version 0.2.0 recorded a corrupt table. While it exists, nothing opens. */
 export const CORRUPTION_MARKER = 'leveldb.damaged'
+/** The file with which releases up to 1.2.0 marked a backend of data format 2. It is no table. */
+const FORMAT_MARKER = join('unchecked', 'not-corrupt-data-format-2-needs-version-0.10')
 
 interface InspectedTables {
   readonly manifest: Manifest

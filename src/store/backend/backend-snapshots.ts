@@ -19,11 +19,8 @@ interface BackendSnapshotsOptions {
   readonly reads: ReadGate
 }
 
-/**
- * What a receiver can read: segment files (this program from 0.10.0 on), a stream of rows (its
- * earlier releases), or etcd's database file.
- */
-export type SnapshotForm = 'segments' | 'rows' | 'etcd'
+/** What a receiver can read: this program's segment files, or etcd's database file. */
+export type SnapshotForm = 'segments' | 'etcd'
 
 /**
  * Point-in-time views of all buckets: a snapshot for another member, a database file or a hash.
@@ -55,9 +52,8 @@ export class BackendSnapshots {
     this.#openView((failure, view) => {
       const index = writer.writtenIndex
       if (view === undefined) done(failure, undefined)
-      else if (form !== 'etcd') {
-        done(undefined, { index, body: createSnapshotBody(view, form === 'rows' ? 1 : 2) })
-      } else {
+      else if (form === 'segments') done(undefined, { index, body: createSnapshotBody(view) })
+      else {
         createDatabaseFile(view, defer).then(
           (body) => done(undefined, { index, body }),
           (error: Error) => done(error, undefined),

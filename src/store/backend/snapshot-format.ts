@@ -6,8 +6,8 @@ import { WireError } from '../../wire/reader.js'
  */
 export const SNAPSHOT_MAGIC = new Uint8Array([0x65, 0x74, 0x63, 0x64, 0x6c, 0x76, 0x6c])
 
-/** Version 1 has a record for each row. Version 2 has the segment files and their list instead. */
-export type StreamVersion = 1 | 2
+/** The version whose records are the segment files, their list and the small buckets. */
+export const STREAM_VERSION = 2
 
 /** Each record starts with the key length (u32) and the value length (u32). */
 export const RECORD_HEADER_BYTES = 8

@@ -14,6 +14,7 @@ import {
   RECORD_BYTES_MAX,
   RECORD_HEADER_BYTES,
   SNAPSHOT_MAGIC,
+  STREAM_VERSION,
 } from './snapshot-format.js'
 
 /** Reads exact numbers of bytes from chunks that may end anywhere, and computes their checksum. */
@@ -65,8 +66,8 @@ class ChunkReader {
 }
 
 /**
- * Loads a snapshot stream of either version into an empty engine, and makes it durable. Rejects
- * unless the stream is complete and intact. The chunks must not change afterwards.
+ * Loads a snapshot stream into an empty engine, and makes it durable. Rejects unless the stream is
+ * complete and intact. The chunks must not change afterwards.
  */
 export async function loadSnapshot(
   engine: KeyValueEngine,
@@ -82,10 +83,14 @@ export async function loadSnapshot(
 
 async function loadRecords(engine: KeyValueEngine, reader: ChunkReader): Promise<void> {
   const magic = await reader.take(SNAPSHOT_MAGIC.length + 1)
-  const version = magic[SNAPSHOT_MAGIC.length]
-  const isKnown = version === 1 || version === 2
-  if (!isKnown || SNAPSHOT_MAGIC.some((byte, at) => magic[at] !== byte)) {
+  if (SNAPSHOT_MAGIC.some((byte, at) => magic[at] !== byte)) {
     throw invalidSnapshot('wrong magic number')
+  }
+  const version = magic[SNAPSHOT_MAGIC.length]
+  if (version !== STREAM_VERSION) {
+    throw invalidSnapshot(
+      `stream version ${version} is not supported; every member must run release 1.0.0 or later`,
+    )
   }
   const builder = new BackendBuilder(engine)
   const files = new ReceivedSegments(engine.segmentFiles)
@@ -101,15 +106,12 @@ async function loadRecords(engine: KeyValueEngine, reader: ChunkReader): Promise
       throw invalidSnapshot('bad record length')
     }
     const key = reader.takeNow(keyBytes) ?? (await reader.take(keyBytes))
-    if (version === 2 && key[0] === FILE_CHUNK_BYTE && keyBytes === FILE_CHUNK_KEY_BYTES) {
+    if (key[0] === FILE_CHUNK_BYTE && keyBytes === FILE_CHUNK_KEY_BYTES) {
       await files.append(getWord(key, 1), await reader.takeParts(valueBytes))
       continue
     }
     const entry = { key, value: reader.takeNow(valueBytes) ?? (await reader.take(valueBytes)) }
-    const isBucket = bucketOfByte(key[0] as number) !== undefined
-    if (version === 1 ? !isBucket : !isSegmentStreamEntry(entry, files)) {
-      throw invalidSnapshot('unknown bucket')
-    }
+    if (!isSegmentStreamEntry(entry, files)) throw invalidSnapshot('unknown bucket')
     builder.add(entry)
     if (builder.isFull) await builder.flush()
   }

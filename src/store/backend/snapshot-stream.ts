@@ -6,14 +6,14 @@ import type { EngineEntry } from '../../ports/key-value-engine.js'
 import type { SnapshotBody } from '../../ports/peer-network.js'
 import { listedId, SEGMENT_LIST_RANGE, withIndex } from '../segments/segment-list.js'
 import type { BackendView } from './backend-view.js'
-import { BUCKETS, bucketByte, WHOLE_RANGE } from './buckets.js'
+import { WHOLE_RANGE } from './buckets.js'
 import {
   END_MARK,
   FILE_CHUNK_BYTE,
   FILE_CHUNK_KEY_BYTES,
   RECORD_HEADER_BYTES,
   SNAPSHOT_MAGIC,
-  type StreamVersion,
+  STREAM_VERSION,
 } from './snapshot-format.js'
 
 /** The contents of the backend as of a Raft index. */
@@ -23,8 +23,8 @@ export interface StoreSnapshot {
 }
 
 /** Streams a view, which the body then owns, in this program's own format. */
-export function createSnapshotBody(view: BackendView, version: StreamVersion): SnapshotBody {
-  const chunks = withTrailer(version === 1 ? rowStream(view) : segmentStream(view))
+export function createSnapshotBody(view: BackendView): SnapshotBody {
+  const chunks = withTrailer(segmentStream(view))
   let isClosed = false
   return {
     next: async () => {
@@ -54,19 +54,8 @@ async function* withTrailer(
   return undefined
 }
 
-async function* rowStream(view: BackendView): AsyncGenerator<Uint8Array> {
-  yield Uint8Array.of(...SNAPSHOT_MAGIC, 1)
-  for (const bucket of BUCKETS) {
-    const prefix = Uint8Array.of(bucketByte(bucket))
-    for await (const entries of view.entries(bucket, { isTransient: true })) {
-      if (!buggify('backend/one-row-chunk')) yield encodeRecords(entries, prefix)
-      else for (const entry of entries) yield encodeRecords([entry], prefix)
-    }
-  }
-}
-
 async function* segmentStream(view: BackendView): AsyncGenerator<Uint8Array> {
-  yield Uint8Array.of(...SNAPSHOT_MAGIC, 2)
+  yield Uint8Array.of(...SNAPSHOT_MAGIC, STREAM_VERSION)
   for (const segment of view.segments) {
     for await (const chunk of view.fileChunks(segment)) {
       const header = new Uint8Array(RECORD_HEADER_BYTES + FILE_CHUNK_KEY_BYTES)
@@ -86,22 +75,23 @@ async function* segmentStream(view: BackendView): AsyncGenerator<Uint8Array> {
   }
   for await (const list of view.engineEntries(SEGMENT_LIST_RANGE))
     yield encodeRecords(list.map(asSent))
-  for await (const entries of view.engineEntries(WHOLE_RANGE)) yield encodeRecords(entries)
+  for await (const entries of view.engineEntries(WHOLE_RANGE)) {
+    if (!buggify('backend/one-row-chunk')) yield encodeRecords(entries)
+    else for (const entry of entries) yield encodeRecords([entry])
+  }
 }
 
-function encodeRecords(entries: readonly EngineEntry[], prefix = new Uint8Array(0)): Uint8Array {
-  const headerBytes = RECORD_HEADER_BYTES + prefix.length
+function encodeRecords(entries: readonly EngineEntry[]): Uint8Array {
   let bytes = 0
-  for (const { key, value } of entries) bytes += headerBytes + key.length + value.length
+  for (const { key, value } of entries) bytes += RECORD_HEADER_BYTES + key.length + value.length
   const chunk = new Uint8Array(bytes)
   let at = 0
   for (const { key, value } of entries) {
-    putWord(chunk, at, prefix.length + key.length)
+    putWord(chunk, at, key.length)
     putWord(chunk, at + 4, value.length)
-    chunk.set(prefix, at + RECORD_HEADER_BYTES)
-    chunk.set(key, at + headerBytes)
-    chunk.set(value, at + headerBytes + key.length)
-    at += headerBytes + key.length + value.length
+    chunk.set(key, at + RECORD_HEADER_BYTES)
+    chunk.set(value, at + RECORD_HEADER_BYTES + key.length)
+    at += RECORD_HEADER_BYTES + key.length + value.length
   }
   return chunk
 }

@@ -84,7 +84,6 @@ const network: PeerNetwork = {
   activeSinceMs: () => undefined,
   isOfEtcd: () => false,
   etcdVersionOf: () => undefined,
-  acceptsSegments: () => false,
   ignoresBackendRequests: () => false,
   refusesConnections: () => false,
   roundTripMs: () => undefined,

@@ -205,10 +205,10 @@ test.each<[string, readonly Observation[], readonly string[], Partial<Examinatio
   ],
   [
     'a release that is newer than the others',
-    third(metrics({ 'etcd_server_release{release="0.11.0"}': 1 })),
-    [
-      'advice cluster: The members run different releases: 0.10.3 or earlier on m1 and m2; 0.11.0 on m3',
-    ],
+    ['1.1.0', '1.1.0', '1.2.0'].map((release, at) =>
+      look(at + 1, metrics({ [`etcd_server_release{release="${release}"}`]: 1 })),
+    ),
+    ['advice cluster: The members run different releases: 1.1.0 on m1 and m2; 1.2.0 on m3'],
   ],
   [
     'a lagging member',
@@ -425,9 +425,6 @@ test('backups are a danger while they fail or are overdue, and no longer afterwa
   expect(examine(withProblem('snapshot_failing', 1))).toEqual(danger)
   expect(examine(withProblem('archive_overdue', 1))).toEqual(danger)
   expect(examine(withProblem('snapshot_failing', 0))).toEqual([])
-  const never = { etcd_server_backup_last_success_timestamp_seconds: 0 }
-  const others = [1, 2].map((number) => look(number, metrics(never)))
-  expect(examine([...others, look(3, metrics({ ...never, ...failed }))])).toEqual(danger)
 })
 
 test('backups that no configured key is known to decrypt are a danger', () => {

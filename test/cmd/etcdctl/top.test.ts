@@ -40,7 +40,7 @@ test('a row shows the release of a member that exports it', () => {
     const cells = rowOf({ ...sample, metrics: new MemberMetrics(text) }, undefined, [])
     return cells[TOP_COLUMNS.indexOf('release')]
   }
-  expect(releaseIn(`${runtime}etcd_server_release{release="0.11.0"} 1\n`)).toBe('0.11.0')
+  expect(releaseIn(`${runtime}etcd_server_release{release="1.2.0"} 1\n`)).toBe('1.2.0')
   expect(releaseIn(page(1, 1, 1))).toBe('-')
 })
 

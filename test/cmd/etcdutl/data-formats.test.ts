@@ -1,6 +1,6 @@
 // Goal: the offline commands give the same results on data formats 1 and 2, never migrate a directory, and reject a later
-// format. Method: a member in this process writes a directory, and `downgrade-format` converts a copy. test/release checks
-// that conversion with the earlier releases themselves.
+// format. Method: a member in this process writes a directory of format 2. A recorded directory of format 1 has the same
+// writes.
 
 import { createHash } from 'node:crypto'
 import {
@@ -10,7 +10,6 @@ import {
   mkdtempSync,
   readdirSync,
   readFileSync,
-  renameSync,
   rmSync,
   statSync,
   writeFileSync,
@@ -23,15 +22,15 @@ import { connect, METHODS } from '../../../src/client/index.js'
 import { directoryBytes } from '../../../src/cmd/etcdutl/backend/backend-files.js'
 import { counterBytes, counterOf, textRow } from '../../../src/cmd/etcdutl/backend/stored-rows.js'
 import { changeBackend } from '../../../src/cmd/etcdutl/backend/writable-backend.js'
-import { readMemberLog } from '../../../src/cmd/etcdutl/datadir/member-files.js'
-import { FORMAT_MARKER } from '../../../src/platform/fs/format-marker.js'
 import { engineKey } from '../../../src/store/backend/buckets.js'
-import { stagedName } from '../../../src/store/backend/engine-names.js'
 import { promisedVoid } from '../../../src/store/backend/promised.js'
 import { MemoryLog } from '../../api/v2/memory-log.js'
 import { startMember } from '../../client/test-member.js'
+import { unpackDirectory } from '../../interop/support/directory-archive.js'
 import { run } from './offline.js'
 
+/** Written by 0.9.0. */
+const FORMAT_1 = join(import.meta.dirname, '../../golden/stored-data/format-1/small.gz')
 const VALUE_BYTES = 20_000
 const KEYS = 20
 let root = ''
@@ -54,10 +53,10 @@ function copyOf(format: 1 | 2): string {
 }
 
 function formatOf(dataDir: string): readonly unknown[] {
-  const has = (name: string): boolean => existsSync(join(dataDir, 'member/leveldb', name))
-  return [readFileSync(join(dataDir, 'member/format'), 'utf8'), has('segments'), has(FORMAT_MARKER)]
+  const hasSegments = existsSync(join(dataDir, 'member/leveldb/segments'))
+  return [readFileSync(join(dataDir, 'member/format'), 'utf8'), hasSegments]
 }
-const FORMATS = { 1: ['1\n', false, false], 2: ['2\n', true, true] } as const
+const FORMATS = { 1: ['1\n', false], 2: ['2\n', true] } as const
 
 /** HashKV of a data directory of this server, or of one in etcd's format. */
 const hashOf = (dataDir: string): Promise<string> => succeed('hashkv', dataDir)
@@ -71,8 +70,7 @@ beforeAll(async () => {
   await client.rpc.call(METHODS.compact, { revision: revision(KEYS + 2), physical: true })
   await client.close()
   await member.stop()
-  cpSync(join(root, 'format-2'), join(root, 'format-1'), { recursive: true })
-  await succeed('downgrade-format', '--data-dir', join(root, 'format-1'))
+  unpackDirectory(FORMAT_1, join(root, 'format-1'))
 })
 afterAll(() => rmSync(root, { recursive: true }))
 
@@ -148,39 +146,23 @@ test('every command rejects a later format', async () => {
     ['export', dataDir, '--to', newPath()],
     ['backup', '--data-dir', dataDir, '--backup-dir', newPath()],
     ['migrate', '--data-dir', dataDir, '--target-version', '3.6'],
-    ...['verify', 'defrag', 'downgrade-format'].map((name) => [name, '--data-dir', dataDir]),
+    ...['verify', 'defrag'].map((name) => [name, '--data-dir', dataDir]),
   ]) {
     const { code, err } = await run(...words)
     expect([words, code, err]).toEqual([words, 1, expect.stringContaining('has format "3"')])
   }
 })
 
-test('a downgrade drops a staged snapshot, unless its Raft snapshot is saved', async () => {
-  const dataDir = copyOf(2)
-  const [snapDir, walDir] = [join(dataDir, 'member/snap'), join(dataDir, 'member/wal')]
-  const index =
-    readMemberLog({ snapDir, walDir, log: new MemoryLog() }).snapshot?.metadata.index ?? 0
-  const [recorded, staged] = [
-    join(dataDir, 'member', stagedName(index)),
-    join(dataDir, 'member', stagedName(index + 1000)),
-  ]
-  cpSync(join(dataDir, 'member/leveldb'), recorded, { recursive: true })
-  const { err } = await run('downgrade-format', '--data-dir', dataDir)
-  expect(err).toContain('stopped while it installed a snapshot')
-  expect(formatOf(dataDir)).toEqual(FORMATS[2])
-  renameSync(recorded, staged)
-  await succeed('downgrade-format', '--data-dir', dataDir)
-  expect([existsSync(staged), formatOf(dataDir)]).toEqual([false, FORMATS[1]])
+test('downgrade-format fails, and names the releases to roll back to', async () => {
+  const { code, err } = await run('downgrade-format', '--data-dir', newPath())
+  expect([code, err]).toEqual([1, expect.stringContaining('roll back to release 1.0.0 or later')])
 })
 
-test.each([
-  'defrag',
-  'downgrade-format',
-])('%s leaves all files to the owner of the member', async (name) => {
+test('defrag leaves all files to the owner of the member', async () => {
   const dataDir = copyOf(2)
   // Only root can change an owner.
   const owner = process.getuid?.() === 0 ? 65534 : statSync(dataDir).uid
   for (const path of pathsIn(dataDir)) chownSync(path, owner, -1)
-  await succeed(name, '--data-dir', dataDir)
+  await succeed('defrag', '--data-dir', dataDir)
   expect(pathsIn(dataDir).filter((path) => statSync(path).uid !== owner)).toEqual([])
 })

@@ -49,7 +49,7 @@ describeWith(['daemon', 'etcd', 'etcdctl', 'etcd-3.5', 'etcd-3.6', 'etcd-3.7'], 
 
   test.each<MemberKind>([
     ...sampled(['ours', 'etcd', 'etcd-3.7']),
-    ...onlyLong<MemberKind>('released-0.13.0', 'etcd-3.5', 'etcd-3.6'),
+    ...onlyLong<MemberKind>('released-1.0.0', 'etcd-3.5', 'etcd-3.6'),
   ])('leaves a cluster with %s alone', { timeout: 400_000 }, async (kind) => {
     cluster = await Cluster.start({ name: 'copied', kinds: ['ours', kind, kind] })
     const original = cluster.member('ours1')

@@ -25,7 +25,7 @@ const OURS = join(ROOT, 'bin/etcdutl')
 const PAGE = 4096
 /** Commands that only our etcdutl lists: its own, and those of other etcd versions. */
 const OWN =
-  /^ {2}(backup|check|completion|downgrade-format|export|hashkv|inspect|list|migrate|rescue|verify) .*\n|^ {6}--(accept-data-loss|identity-file|timeout|to-revision|to-time) .*\n/gm
+  /^ {2}(backup|check|completion|export|hashkv|inspect|list|migrate|rescue|verify) .*\n|^ {6}--(accept-data-loss|identity-file|timeout|to-revision|to-time) .*\n/gm
 /** Includes the stack trace that Go prints after an error. */
 const LOG_LINE = /^\d{4}-\d\d-\d\dT[^\t]*\t.*\n(?:[\w.]+\/?[^ \n]*\n\t\/.*\n)*/gm
 

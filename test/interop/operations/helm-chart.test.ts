@@ -158,7 +158,7 @@ describeWith(['helm'], 'the Helm chart', () => {
     ).toEqual(['--backup-compression=gzip', '--backup-encryption-recipients=age1a,age1b'])
   })
 
-  test('renders without the values added after 0.10.3, as --reuse-values requires', async () => {
+  test('renders with optional values set to null', async () => {
     const backup = { ...EVERYTHING.backup, compression: null, encryptionRecipients: null }
     const restore = { ...EVERYTHING.restore, identitySecretName: null }
     const objects = await render({ ...EVERYTHING, hookResources: null, backup, restore })

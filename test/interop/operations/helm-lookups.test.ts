@@ -4,7 +4,7 @@ import { once } from 'node:events'
 import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { afterAll, beforeAll, expect, test } from 'vitest'
-import { containerOf, render } from '../support/helm.js'
+import { render } from '../support/helm.js'
 import { describeWith } from '../support/requirements.js'
 
 const KINDS: Readonly<Record<string, readonly string[]>> = {
@@ -123,12 +123,5 @@ describeWith(['helm'], "the Helm chart's checks of the cluster", () => {
   test('reject a scale-down that no hook would prepare', async () => {
     const values = { replicas: 1, removeMembersOnScaleDown: false }
     await expect(upgrade(running('rrr'), values)).rejects.toThrow('db-1 is still a member')
-  })
-
-  test('tell the hook that a release of chart 0.10.3 has a root password', async () => {
-    const template = { spec: { containers: [{ env: [{ name: 'ETCD_ROOT_PASSWORD' }] }] } }
-    const objects = await upgrade(running('rrr', { template }))
-    const { env } = containerOf(objects.get('Job/db-scale-down'))
-    expect(env).toContainEqual({ name: 'HAS_JOIN_USER', value: 'true' })
   })
 })

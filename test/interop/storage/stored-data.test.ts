@@ -9,7 +9,7 @@ import { generateX25519Identity, identityToRecipient } from 'age-encryption'
 import { afterEach, beforeEach, expect, test } from 'vitest'
 import { groupBackupFiles } from '../../../src/backup/file-names.js'
 import { RELEASES } from '../../../tools/check/releases.mjs'
-import { etcdctlOf, etcdutl, isAtLeast } from '../../release/support/versions.js'
+import { etcdctlOf, etcdutl } from '../../release/support/versions.js'
 import { temporaryDirectory } from '../support/cluster.js'
 import { packDirectory, unpackDirectory } from '../support/directory-archive.js'
 import { mustEtcdctl } from '../support/etcdctl.js'
@@ -208,8 +208,7 @@ describeWith(['daemon', 'etcdctl'], 'data that an earlier version stored', () =>
     const isPinned = RELEASES.some((release) => release.version === version)
     test.each(['stopped', 'killed'] as const)('is recorded: %s', async (end) => {
       const location = join(directory, 'backups')
-      const isEncrypted = end === 'killed' && isAtLeast(version, '0.11.0')
-      const identity = isEncrypted ? await generateX25519Identity() : undefined
+      const identity = end === 'killed' ? await generateX25519Identity() : undefined
       const encoding =
         identity === undefined
           ? []
@@ -221,8 +220,7 @@ describeWith(['daemon', 'etcdctl'], 'data that an earlier version stored', () =>
       member = await startMember(directory, RECORDING_FLAGS, kind)
       await fill(member)
       const untilArchived = await backUpAndChange(member, location, encoding)
-      const hasTenant = isAtLeast(version, '0.5.0')
-      if (hasTenant) await addTenant(member)
+      await addTenant(member)
       const lease = readFileSync(join(directory, 'lease'), 'utf8')
       const content = await contentOf(member, lease, true)
       await untilArchived()
@@ -230,7 +228,7 @@ describeWith(['daemon', 'etcdctl'], 'data that an earlier version stored', () =>
       const name = join(golden, `release-${version}-${end}`)
       packDirectory(member.dataDir, `${name}.gz`)
       packDirectory(location, `${name}.backups.gz`)
-      const recording: Recording = { lease, hasTenant, identity, content }
+      const recording: Recording = { lease, hasTenant: true, identity, content }
       writeFileSync(`${name}.json`, `${JSON.stringify(recording, null, 2)}\n`)
     })
   }

@@ -20,11 +20,8 @@ const ARCHIVES = join(ROOT, '.tmp', 'kubernetes')
 /** The version of this checkout. */
 export const VERSION: string = JSON.parse(readFileSync(join(ROOT, 'package.json'), 'utf8')).version
 
-/** The commit of release 0.8.1. */
-export const REVISION_0_8_1 = '3ce7e897'
-
-/** The commit of release 0.10.3. */
-export const REVISION_0_10_3 = '98a91e91'
+/** The commit of release 1.0.0. */
+export const REVISION_1_0_0 = '60d74642'
 
 /** A built image. */
 export interface Image {

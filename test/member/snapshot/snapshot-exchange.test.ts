@@ -58,7 +58,6 @@ function exchangeThat({ fails, storeIndex = 5 }: { fails?: Failing; storeIndex?:
     times: { begin: (work) => () => story.push(`timed ${work}`) },
     inbox: { snapshotSent: (id, outcome) => story.push(`${id}: ${outcome}`) },
     network: {
-      acceptsSegments: () => true,
       ignoresBackendRequests: () => false,
       refusesConnections: () => false,
       roundTripMs: () => undefined,

@@ -289,9 +289,7 @@ describe('streams', () => {
   test.each([
     { version: '3.7.5', name: 'etcd-server', isOfThisProgram: true, etcdVersion: undefined },
     { version: '3.7.5', name: undefined, isOfThisProgram: false, etcdVersion: '3.7.5' },
-    { version: '3.5.9', name: undefined, isOfThisProgram: false, etcdVersion: '3.5.9' },
-    // Release 0.1.0, or that etcd version behind a proxy.
-    { version: '3.5.33', name: undefined, isOfThisProgram: false, etcdVersion: undefined },
+    { version: '3.5.33', name: undefined, isOfThisProgram: false, etcdVersion: '3.5.33' },
   ])('identify version $version with the name $name despite Keep-Alive', async (row) => {
     const peer = createHttpServer((_, response) => {
       if (row.name !== undefined) response.setHeader('X-Server-Program', row.name)

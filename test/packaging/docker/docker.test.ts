@@ -20,10 +20,8 @@ import {
 } from './docker.js'
 import { followSteps } from './follow-steps.js'
 
-/** The last release whose image ignored the volumes of other images. */
-const OLD = { image: 'etcd-server:0.13.0', commit: '442d9d5f' }
-/** The first release whose image used them. */
-const SELECTING = { image: 'etcd-server:0.14.0', commit: 'e9708f15' }
+/** The oldest release that a member can roll back to. */
+const OLD = { image: 'etcd-server:1.0.0', commit: '60d74642' }
 const DAEMON = '"$HERE/daemon.sh" "$STATE"'
 const URLS = '--listen-client-urls http://0.0.0.0:2379 --advertise-client-urls http://0.0.0.0:2379'
 const canRun = process.getuid?.() === 0 && existsSync(onPath('dockerd'))
@@ -62,7 +60,7 @@ describe.skipIf(!canRun)('the image under Docker', () => {
   beforeAll(async () => {
     mkdirSync(WORK, { recursive: true })
     await sh(`${DAEMON} start`)
-    for (const { image, commit } of [OLD, SELECTING]) await sh(`${DAEMON} build ${image} ${commit}`)
+    await sh(`${DAEMON} build ${OLD.image} ${OLD.commit}`)
     if (process.env.DOCKER_TEST_IMAGE === undefined) await sh(`${DAEMON} build $IMAGE`)
   }, 1_800_000)
   beforeEach(async () => {
@@ -96,16 +94,12 @@ describe.skipIf(!canRun)('the image under Docker', () => {
     "-v old:/data $IMAGE sh -c 'cd data && exec etcd'",
     '-v old:/var/lib/etcd -w /var/lib/etcd --user 0 $IMAGE --data-dir data',
     '-v old:/default.etcd -v other:/data --user 0 --entrypoint etcd $IMAGE',
-  ])('an upgrade keeps the data: %s', (line) =>
-    expectDataKept(line.replace('$IMAGE', OLD.image), line))
-
-  test.each([
     '-v old:/var/lib/etcd $IMAGE',
     '-v old:/bitnami/etcd --user 0 --entrypoint etcd $IMAGE',
     "-v old:/data $IMAGE sh -c 'etcd --name one'",
     '-v old:/var/lib/etcd -v other:/data $IMAGE --data-dir mine --wal-dir wal',
-  ])('an upgrade from 0.14.0 keeps the data: %s', (line) =>
-    expectDataKept(line.replace('$IMAGE', SELECTING.image), line))
+  ])('an upgrade keeps the data: %s', (line) =>
+    expectDataKept(line.replace('$IMAGE', OLD.image), line))
 
   test.each([
     '--tmpfs /var/lib/etcd',
@@ -118,12 +112,11 @@ describe.skipIf(!canRun)('the image under Docker', () => {
     expect(await read()).toBe('yes')
   })
 
-  test('a rollback to 0.13.0 keeps the data with the directory that the log names', async () => {
+  test('a rollback keeps the data', async () => {
     await start('-v store:/var/lib/etcd $IMAGE')
     await write()
-    const directory = /"data-dir":"([^"]+)"/.exec(await logs())?.[1]
     await sh('docker rm -fv member')
-    await start(`-v store:/var/lib/etcd -e ETCD_DATA_DIR=${directory} ${OLD.image}`)
+    await start(`-v store:/var/lib/etcd ${OLD.image}`)
     expect(await read()).toBe('yes')
   })
 
@@ -141,8 +134,10 @@ describe.skipIf(!canRun)('the image under Docker', () => {
       ['/data/etcd', '--restart always -v store:/bitnami/etcd $IMAGE'],
       ['/data/etcd', '-v "$PWD/of-root:/bitnami" $IMAGE --wal-dir /data/wal'],
       ['/data/mine', '-v store:/var/lib/etcd $IMAGE --data-dir data/mine'],
-    ])('in %s after an upgrade from 0.13.0: %s', async (directory, line) => {
-      await replace(line.replace('$IMAGE', OLD.image), line)
+    ])('in %s, where an earlier container left it: %s', async (directory, line) => {
+      // An absolute directory bypasses the image's choice.
+      const earlier = line.replace(/ --data-dir \S+/, '').replace('$IMAGE', OLD.image)
+      await replace(`${earlier} --data-dir ${directory}`, line)
       await untilHealthy()
       await sh('docker restart member')
       await untilHealthy()
@@ -247,7 +242,7 @@ describe.skipIf(!canRun)('the image under Docker', () => {
 
   test('an upgrade keeps the anonymous volume, and warns about the unused one', async () => {
     const variable = '-e ALLOW_NONE_AUTHENTICATION=no'
-    await start(`-v unused:/bitnami/etcd ${variable} ${OLD.image}`)
+    await start(`-v unused:/bitnami/etcd ${OLD.image} --data-dir /data/etcd`)
     await write()
     await sh('docker stop member; docker rename member old')
     await start(`--volumes-from old ${variable} $IMAGE`)

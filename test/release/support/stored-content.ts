@@ -9,17 +9,14 @@ import {
   usersOf,
 } from '../../interop/support/scenarios/v2-content.js'
 import { until } from '../../interop/support/until.js'
-import { etcdctlOf, isAtLeast } from './versions.js'
+import { etcdctlOf } from './versions.js'
 
-/** Releases up to 0.9.0 persist their key index once 10,000 rows are missing from it. Each round writes more than that. */
 const KEYS_PER_ROUND = 12_000
 const KEYS_PER_TXN = 120
 const PREFIX = 'bulk/'
 const PREFIX_END = 'bulk0'
 const LEASE_ID = '4660'
 const TENANT_KEYS = 2
-const INVITES_SINCE = '0.3.0'
-const TENANTS_SINCE = '0.5.0'
 
 /** Flags of the members that hold this content. */
 export const CONTENT_FLAGS = ['--enable-v2=true', '--snapshot-count=200', '--bcrypt-cost=4']
@@ -38,7 +35,6 @@ const BULK_RANGE = { key: base64(PREFIX), range_end: base64(PREFIX_END) }
 /** The data of one test cluster, with a model of the keys that it must hold. */
 export class StoredContent {
   readonly #cluster: Cluster
-  readonly #release: string
   readonly #model = new Map<string, string>()
   #round = 0
   #v2Index = 0
@@ -48,10 +44,8 @@ export class StoredContent {
   #isAuthEnabled = false
   #recorded: unknown
 
-  /** `release` is the oldest version that runs on this data. */
-  constructor(cluster: Cluster, release: string) {
+  constructor(cluster: Cluster) {
     this.#cluster = cluster
-    this.#release = release
   }
 
   /** The etcdctl flags of an administrator. */
@@ -75,13 +69,10 @@ export class StoredContent {
     await ctl('user grant-role root root')
     if (withAuth) await ctl('auth enable')
     this.#isAuthEnabled = withAuth
-    if (withAuth && isAtLeast(this.#release, INVITES_SINCE))
-      await ctl('member invite newcomer --ttl 1h')
-    if (isAtLeast(this.#release, TENANTS_SINCE)) {
-      await ctl(`tenant add team --prefix team/ --max-keys ${TENANT_KEYS}`)
-      for (let index = 0; index < TENANT_KEYS; index++)
-        await this.#call(member, 'kv/put', { key: base64(`team/${index}`) })
-    }
+    if (withAuth) await ctl('member invite newcomer --ttl 1h')
+    await ctl(`tenant add team --prefix team/ --max-keys ${TENANT_KEYS}`)
+    for (let index = 0; index < TENANT_KEYS; index++)
+      await this.#call(member, 'kv/put', { key: base64(`team/${index}`) })
     await this.change()
   }
 
@@ -115,7 +106,7 @@ export class StoredContent {
       const compacted = { ...BULK_RANGE, revision: this.#compactedRevision - 1 }
       await expect(this.#call(member, 'kv/range', compacted), who).rejects.toThrow('compacted')
       if (this.#isAuthEnabled) await this.#verifyPermissions(member)
-      if (isAtLeast(this.#release, TENANTS_SINCE)) await this.#verifyTenantLimit(member)
+      await this.#verifyTenantLimit(member)
     }
   }
 

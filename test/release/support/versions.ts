@@ -22,25 +22,12 @@ export async function etcdutl(kind: MemberKind, ...args: readonly string[]): Pro
   return (await promisify(execFile)(program, args)).stdout
 }
 
-/** Whether `version` is `first` or a later one. */
-export const isAtLeast = (version: string, first: string): boolean =>
-  version.localeCompare(first, 'en', { numeric: true }) >= 0
-
-/** Whether `kind` is a release that reads only data format 1. */
-export const needsFormatOne = (kind: MemberKind): boolean =>
-  kind.startsWith('released-') && !isAtLeast(kind.slice('released-'.length), '0.10.0')
-
-/**
- * Starts `kind` on the data directory of a stopped member, and waits until the cluster is healthy. It first converts the
- * directory to data format 1 if `kind` needs that.
- */
+/** Starts `kind` on the data directory of a stopped member, and waits until the cluster is healthy. */
 export async function restartAs(
   cluster: Cluster,
   stopped: MemberProcess,
   kind: MemberKind,
 ): Promise<MemberProcess> {
-  if (stopped.options.kind === 'ours' && needsFormatOne(kind))
-    await etcdutl('ours', 'downgrade-format', '--data-dir', stopped.dataDir)
   const member = new MemberProcess({ ...stopped.options, kind })
   cluster.members[cluster.members.indexOf(stopped)] = member
   member.start(cluster.joinFlags())

@@ -103,7 +103,7 @@ test('a temporarily missing segment causes no data loss', async () => {
     code: 'BACKEND_CORRUPT',
     advice: { action: 'rescue' },
   })
-  for (const command of ['verify', 'defrag', 'downgrade-format']) {
+  for (const command of ['verify', 'defrag']) {
     expect((await run(command, '--data-dir', data.dataDir)).err).toContain(`${segment} at offset 0`)
   }
   expect((await run('hashkv', data.dataDir)).err).toContain('[BACKEND_CORRUPT]')

@@ -408,11 +408,6 @@ class Attachment implements PeerNetwork {
     return undefined
   }
 
-  /** Some members get a stream of rows, as members of earlier releases do. */
-  acceptsSegments(id: MemberId): boolean {
-    return id % 4n !== 0n
-  }
-
   roundTripMs(): undefined {
     return undefined
   }

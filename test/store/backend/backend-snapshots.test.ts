@@ -12,9 +12,9 @@ import { stageSnapshot } from '../../../src/member/compose/engine-lifecycle.js'
 import { LevelEngines } from '../../../src/platform/leveldb/level-engines.js'
 import type { KeyValueEngine, KeyValueEngines } from '../../../src/ports/key-value-engine.js'
 import type { Backend } from '../../../src/store/backend/backend.js'
-import type { SnapshotForm } from '../../../src/store/backend/backend-snapshots.js'
 import { BUCKETS } from '../../../src/store/backend/buckets.js'
 import { discardStaged, installStaged, openEngine } from '../../../src/store/backend/open-engine.js'
+import { SNAPSHOT_MAGIC } from '../../../src/store/backend/snapshot-format.js'
 import type { StoreSnapshot } from '../../../src/store/backend/snapshot-stream.js'
 import { completed, given, openNamed } from '../../contract/key-value-engine.contract.js'
 import { SimulatedEngines } from '../../simulation/world/engine.js'
@@ -35,9 +35,9 @@ import {
 const hashOf = (backend: Backend): Promise<number> =>
   new Promise((resolve) => backend.whole.hash(resolve))
 
-async function snapshotOf(backend: Backend, form?: SnapshotForm): Promise<StoreSnapshot> {
+async function snapshotOf(backend: Backend): Promise<StoreSnapshot> {
   const snapshot = await given<StoreSnapshot | undefined>((done) =>
-    backend.whole.openSnapshot(done, undefined, form),
+    backend.whole.openSnapshot(done),
   )
   if (snapshot === undefined) throw new Error('no snapshot')
   return snapshot
@@ -92,12 +92,7 @@ describe('snapshot', () => {
     await completed((done) => engine.close(done))
   }
 
-  test.each([
-    ['LevelDB', 'segments'],
-    ['LevelDB', 'rows'],
-    ['simulated', 'segments'],
-    ['simulated', 'rows'],
-  ] as const)('transfers all data to another member (%s, %s)', async (kind, form) => {
+  test.each(['LevelDB', 'simulated'])('transfers all data to another member (%s)', async (kind) => {
     mkdirSync('.tmp', { recursive: true })
     const directory = mkdtempSync(join('.tmp', 'backend-'))
     const create = (name: string): KeyValueEngines =>
@@ -105,7 +100,7 @@ describe('snapshot', () => {
     const source = await filled(create('a'))
     source.store.compact(300)
     await compacted(source.store)
-    const snapshot = await snapshotOf(source.backend, form)
+    const snapshot = await snapshotOf(source.backend)
     expect(snapshot.index).toBe(701)
     const hash = await hashKvOf(source.store, 0)
     put(source.store, 'later', 'not in it')
@@ -133,12 +128,16 @@ describe('snapshot', () => {
     await rm(directory, { recursive: true, force: true })
   })
 
-  test.each([
-    'segments',
-    'rows',
-  ] as const)('of %s is accepted in any chunks, and rejected if a byte is wrong or missing', async (form) => {
+  test('in stream version 1 is rejected with the release that the sender needs', async () => {
+    const stream = [Uint8Array.of(...SNAPSHOT_MAGIC, 1)]
+    await expect(receive(new SimulatedEngines(defer), 1, stream)).rejects.toThrow(
+      'stream version 1 is not supported; every member must run release 1.0.0 or later',
+    )
+  })
+
+  test('is accepted in any chunks, and rejected if a byte is wrong or missing', async () => {
     const source = await filled(new SimulatedEngines(defer))
-    const chunks = await chunksOf(await snapshotOf(source.backend, form))
+    const chunks = await chunksOf(await snapshotOf(source.backend))
     const whole = Uint8Array.from(chunks.flatMap((chunk) => [...chunk]))
     const engines = new SimulatedEngines(defer)
     const cut = (size: number): Uint8Array[] =>

@@ -87,7 +87,6 @@ describe.each([
 
 test.each([
   'segments',
-  'rows',
   'etcd',
 ] as const)('a snapshot in %s form is never truncated', async (form) => {
   const { backend } = fixture

@@ -77,7 +77,6 @@ async function write(): Promise<void> {
 
 test.each([
   ['a snapshot of segments', send('segments')],
-  ['a snapshot of rows', send('rows')],
   ['a snapshot for etcd', send('etcd')],
   ['a saved snapshot', save],
   ['a defragmentation', () => promisedVoid((done) => backend.defragment(done))],

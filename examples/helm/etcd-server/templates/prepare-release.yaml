@@ -11,17 +11,12 @@ before NAME-members is updated, so that ConfigMap still describes the current re
 {{- $remaining = append $remaining (printf "%s://%s-%d.%s:2379" (include "etcd.scheme" $) $name . $domain) }}
 {{- end }}
 {{- $current := dict "name" (printf "%s-members" $name) "optional" true }}
-{{- $hasJoinUser := dict "name" "HAS_JOIN_USER" "valueFrom" (dict "configMapKeyRef" (merge (dict "key" "HAS_JOIN_USER") $current)) }}
-{{- /* Charts up to 0.10.3 do not write that key. */}}
-{{- if and (not .Values.auth.secretName) (contains "ETCD_ROOT_PASSWORD" (lookup "apps/v1" "StatefulSet" .Release.Namespace $name | toJson)) (not (contains "ETCD_ROOT_PASSWORD" (toJson .Values.extraEnv))) }}
-{{- $hasJoinUser = dict "name" "HAS_JOIN_USER" "value" "true" }}
-{{- end }}
 {{- $env := list
   (dict "name" "NAME" "value" $name)
   (dict "name" "RELEASE" "value" .Release.Name)
   (dict "name" "SERVICE" "value" $domain)
   (dict "name" "REPLICAS" "valueFrom" (dict "configMapKeyRef" (merge (dict "key" "REPLICAS") $current)))
-  $hasJoinUser
+  (dict "name" "HAS_JOIN_USER" "valueFrom" (dict "configMapKeyRef" (merge (dict "key" "HAS_JOIN_USER") $current)))
   (dict "name" "SETTLE_SECONDS" "value" "20")
   (dict "name" "TIMEOUT_SECONDS" "value" "90")
   (dict "name" "SCALING_TO" "value" (toString $replicas))

@@ -103,10 +103,7 @@ export interface OpenedEngine extends StoredRows {
 }
 
 /** The rows of an open engine whose files are in `directory`. Closing them leaves it open. */
-export async function rowsOfEngine(
-  engine: KeyValueEngine,
-  directory: string,
-): Promise<OpenedEngine> {
+async function rowsOfEngine(engine: KeyValueEngine, directory: string): Promise<OpenedEngine> {
   const view = await BackendView.open(engine)
   return {
     engine,

@@ -15,7 +15,6 @@ import type { CommandContext } from '../context/command-context.js'
 import { backUp, backupOptionsOf } from './backup.js'
 import { checkV2Content } from './check-v2store.js'
 import { defragment } from './defragment.js'
-import { downgradeFormat } from './downgrade-format.js'
 import { etcdFlagAdvice } from './etcd-flags.js'
 import { exportDirectory } from './export.js'
 import { migrate } from './migrate.js'
@@ -102,16 +101,6 @@ export async function exportTo(
       '--force-new-cluster\n     (with --config-file: force-new-cluster: true).\n' +
       '  3. Once it is healthy, stop it with SIGTERM, and remove that setting.\n' +
       '  4. Repeat this export, and start etcd on it.\n',
-  )
-}
-
-export async function downgrade({ values }: ParsedArgs, tools: CommandContext): Promise<void> {
-  const dataDir = values.text('data-dir')
-  assertStore(dataDir)
-  await downgradeFormat(dataDir, tools.log)
-  tools.terminal.out(
-    `${dataDir} has data format 1. Start the earlier release on it: this version would migrate ` +
-      'it again.\n',
   )
 }
 

@@ -25,8 +25,6 @@ export class PeerStatus {
   program: 'unknown' | 'etcd' | 'this' = 'unknown'
   /** The version on the peer's last stream, even a closed one, if that stream came from etcd. */
   etcdVersion: string | undefined
-  /** Whether its last stream said that it can receive a snapshot as segment files. */
-  acceptsSegments = false
   /**
    * Whether the peer's last stream lacked the header which announces that the peer sends its
    * backend on request.

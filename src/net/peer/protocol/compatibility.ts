@@ -5,8 +5,6 @@ import { MIN_CLUSTER_VERSION, PROGRAM, SERVER_VERSION } from '../../../base/vers
 const OLDEST_VERSION = '2.0.0'
 /** Streams exist since this version. */
 const FIRST_STREAM_VERSION = '2.1.0'
-/** The etcd version that release 0.1.0 reports. */
-const UNNAMED_RELEASE_VERSION = '3.5.33'
 
 export const INCOMPATIBLE_VERSION = 'incompatible version'
 export const CLUSTER_ID_MISMATCH = 'cluster ID mismatch'
@@ -47,12 +45,6 @@ export function supportsStreams(serverVersion: string | undefined): boolean {
   return !isLower(serverVersion ?? OLDEST_VERSION, FIRST_STREAM_VERSION)
 }
 
-/**
- * The server that sent a stream response. This program names itself, except in release 0.1.0. That
- * release differs from etcd only by `Keep-Alive`, which a proxy can also add to etcd's responses.
- */
-export function programOf(headers: ReadonlyMap<string, string>): 'unknown' | 'etcd' | 'this' {
-  if (headers.get('x-server-program') === PROGRAM) return 'this'
-  const hasSameVersion = headers.get('x-server-version') === UNNAMED_RELEASE_VERSION
-  return hasSameVersion && headers.has('keep-alive') ? 'unknown' : 'etcd'
-}
+/** The server that sent a stream response. Only this program names itself. */
+export const programOf = (headers: ReadonlyMap<string, string>): 'etcd' | 'this' =>
+  headers.get('x-server-program') === PROGRAM ? 'this' : 'etcd'

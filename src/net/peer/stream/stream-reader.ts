@@ -214,7 +214,6 @@ class StreamAttempt implements FrameSink, ResponseSink {
         ? new AppendFrameDecoder({ remoteId: peerId, localId: context.id }, this, context.sizes)
         : new MessageFrameDecoder(this, context.sizes)
     peerStatus.program = programOf(headers)
-    peerStatus.acceptsSegments = headers.get('x-server-accepts') === 'segments'
     peerStatus.ignoresBackendRequests = headers.get('x-server-sends') !== 'backend'
     peerStatus.version = headers.get('x-server-version')
     peerStatus.etcdVersion = peerStatus.program === 'etcd' ? peerStatus.version : undefined

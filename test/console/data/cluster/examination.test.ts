@@ -77,7 +77,10 @@ test('backups are listed for the members that make or attempt them', () => {
     etcd_server_backup_last_success_timestamp_seconds: NOW_SECONDS,
     etcd_server_backup_log_lag_seconds: 4,
   }
-  const failing = { 'etcd_server_backups_total{outcome="failure"}': 3 }
+  const failing = {
+    'etcd_server_backups_total{outcome="failure"}': 3,
+    'etcd_server_backup_problem{reason="snapshot_failing"}': 1,
+  }
   expect(backupsOf(reportOf({}, working, failing, 'down'))).toEqual([
     {
       name: 'm2',

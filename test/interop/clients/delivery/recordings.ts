@@ -4,17 +4,13 @@ import { basename, join } from 'node:path'
 import { parse, stringify } from 'yaml'
 import type { Outcome } from './outcomes.js'
 
-export const REFERENCES = [
-  'etcd-3.7',
-  'etcd-released-0.13.0',
-  'etcd-released-0.14.0',
-  'etcd-released-0.14.1',
-] as const
+/** `etcd-released` has the best outcomes that releases of this project have had. */
+export const REFERENCES = ['etcd-3.7', 'etcd-released'] as const
 export type Reference = (typeof REFERENCES)[number]
 
-/** The reference that INTEROP_OURS names, if any. */
-export const TESTED_REFERENCE = REFERENCES.find(
-  (name) => name === basename(process.env.INTEROP_OURS ?? ''),
+/** The reference that INTEROP_OURS names, if any. Every release counts as `etcd-released`. */
+export const TESTED_REFERENCE = REFERENCES.find((name) =>
+  basename(process.env.INTEROP_OURS ?? '').startsWith(name),
 )
 
 type Row = Partial<Record<Outcome, string>>
@@ -32,7 +28,7 @@ export function recordedOutcomes(scenario: string, client: string) {
     const [outcome] = row.find(([, clients]) => clients.split(' ').includes(client)) ?? []
     if (outcome !== undefined) return { server, outcome: outcome as Outcome }
     throw new Error(
-      `no outcome of ${client} is recorded; run this test with UPDATE_GOLDEN=1 INTEROP_OURS=$(which ${server})`,
+      `no outcome of ${client} is recorded; run this test with UPDATE_GOLDEN=1, and with the path of a build of ${server} in INTEROP_OURS`,
     )
   })
 }

@@ -37,11 +37,11 @@ const MB = 1000 * KB
 const SMALL_MEMORY_BYTES = 256 * 2 ** 20
 
 /** See "Size of one revision's events" in docs/reference/limits.md. A watch that only closes would be resumed forever. */
-const REVISION_SIZE = { absentIn: ['etcd-3.7', 'etcd-released-0.13.0'], ending: 'error' } as const
+const REVISION_SIZE = { absentIn: ['etcd-3.7'], ending: 'error' } as const
 /** etcd checks permissions only when it creates a watch; see docs/reference/compatibility.md. */
 const PERMISSION_CHECK = { absentIn: ['etcd-3.7'], ending: 'closed' } as const
 /** A unary response on a WebSocket is fragmented if it does not fit into memory; see docs/reference/limits.md. */
-const FRAME_SIZE = { absentIn: ['etcd-released-0.13.0'], ending: 'error' } as const
+const FRAME_SIZE = { absentIn: [], ending: 'error' } as const
 /** With every server, the socket buffers decide whether a compaction overtakes a client. */
 const COMPACTION = {
   absentIn: REFERENCES,

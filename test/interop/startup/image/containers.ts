@@ -1,10 +1,10 @@
 /** Every combination of the facts that decide a member's data directory in the image. */
 
 export const IMAGE_DATA = '/data/etcd'
-export const BITNAMI_DATA = '/bitnami/etcd/data'
-export const OLD_BITNAMI_DATA = '/opt/bitnami/etcd/data'
+const BITNAMI_DATA = '/bitnami/etcd/data'
+const OLD_BITNAMI_DATA = '/opt/bitnami/etcd/data'
 /** Not the default of any image. */
-export const OTHER_DATA = '/etcd-data'
+const OTHER_DATA = '/etcd-data'
 
 export interface Container {
   /** Who finds the data directory missing, or `relative` if it is set to `name`. */

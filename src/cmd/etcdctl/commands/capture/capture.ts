@@ -30,8 +30,7 @@ const captureFailure = (endpoint: string, error: unknown): CommandFailure => {
   const { status, goText } = ClientError.from(error)
   const why =
     status === STATUS.UNIMPLEMENTED
-      ? 'this server does not support capture; it requires version 0.5.0 or later of this ' +
-        'project'
+      ? 'this server does not support capture; only etcd-server does'
       : goText
   return new CommandFailure(`capture at ${endpoint}: ${why}`, undefined, error)
 }

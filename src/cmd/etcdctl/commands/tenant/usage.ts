@@ -8,8 +8,7 @@ import type { Session } from '../../session/session.js'
 export interface TenantUse {
   readonly bytes: number
   readonly keys: number
-  /** Absent if the members run a release before 0.12.0. */
-  readonly historyBytes?: number
+  readonly historyBytes: number
   /** Summed over all endpoints that responded. */
   readonly watches: number
 }
@@ -39,7 +38,7 @@ export async function tenantUsage(session: Session): Promise<ReadonlyMap<string,
     for (const [part, metric] of Object.entries(METRICS)) {
       for (const { labels, value } of metrics.samples(`etcd_server_tenant_${metric}`)) {
         const { tenant = '' } = labels
-        const before = all.get(tenant) ?? { bytes: 0, keys: 0, watches: 0 }
+        const before = all.get(tenant) ?? { bytes: 0, keys: 0, watches: 0, historyBytes: 0 }
         all.set(tenant, { ...before, [part]: part === 'watches' ? before.watches + value : value })
       }
     }

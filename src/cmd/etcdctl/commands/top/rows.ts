@@ -96,7 +96,7 @@ export function rowOf(
   const inMs = (s: number) => spanText(s * 1000)
   const size = status?.dbSize ?? metrics?.value('etcd_mvcc_db_total_size_in_bytes')
   const quota = status?.dbSizeQuota || metrics?.value('etcd_server_quota_backend_bytes')
-  // The quota of etcd, and of releases without this metric, applies to the whole size.
+  // etcd lacks this metric: its quota applies to the whole size.
   const used = metrics?.value('etcd_server_quota_backend_used_bytes') ?? size ?? 0
   return [
     nameOf(now, members),
