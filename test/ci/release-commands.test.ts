@@ -13,7 +13,7 @@ const newest = RELEASES.at(-1)?.version
 const COPIED = [
   ...places.keys(),
   'CHANGELOG.md',
-  'docs/reference/releases.md',
+  'docs/operate/upgrade.md',
   'test/release/releases.txt',
   'test/golden',
   'tools',
@@ -80,7 +80,7 @@ describe.runIf(process.platform === 'linux')('a release', () => {
     expect(node('tools/release/pin.mjs').stderr).toContain('uncommitted changes')
     const release = commit()
     expect(node('tools/release/pin.mjs').status).toBe(0)
-    expect(read('docs/reference/releases.md')).toContain(`| 99.0.0 | \`${release}\` |\n| ${newest}`)
+    expect(read('docs/operate/upgrade.md')).toContain(`| 99.0.0 | \`${release}\` |\n| ${newest}`)
     expect(read('test/golden/stored-data/release-99.0.0-killed.gz')).toBe('')
     expect(read('CHANGELOG.md')).toContain('## Unreleased\n\n## 99.0.0\n')
     expect(read(`test/golden/surface-${newest}.diff`)).toContain('< a new line')

@@ -48,7 +48,7 @@ edit('test/release/releases.txt', (text) => {
   const earlier = text.replace(`surface-${previous.version}.txt`, previousDiff)
   return `${earlier}${version} ${commit} ${surface} ${changes}\n`
 })
-edit('docs/reference/releases.md', (text) =>
+edit('docs/operate/upgrade.md', (text) =>
   text.replace(`| ${previous.version} |`, `| ${version} | \`${commit}\` |\n$&`),
 )
 edit('CHANGELOG.md', (text) => text.replace(/^## /m, '## Unreleased\n\n$&'))
