@@ -10,7 +10,12 @@ import {
   layerViolations,
 } from '../tools/check/imports.js'
 import { LAYERS, layersTable } from '../tools/check/layers.js'
-import { oversizedDirectories, tidySource } from '../tools/check/tidy.js'
+import {
+  EARLY_RELEASE_FILES,
+  filesWithEarlyReleases,
+  oversizedDirectories,
+  tidySource,
+} from '../tools/check/tidy.js'
 
 const root = resolve(import.meta.dirname, '..')
 const src = join(root, 'src')
@@ -36,6 +41,10 @@ describe('the source tree', () => {
 
   test.each(['src', 'console', 'test', 'tools', 'bench'])('has small directories in %s', (name) => {
     expect(oversizedDirectories(join(root, name))).toEqual([])
+  })
+
+  test('names releases before 1.0 only in the listed files, and in each of them', () => {
+    expect(filesWithEarlyReleases(root)).toEqual(EARLY_RELEASE_FILES)
   })
 
   test('is described by the table in ARCHITECTURE.md', () => {
@@ -102,6 +111,11 @@ describe('the checks', () => {
     ['other/a.ts', '', 'in no layer'],
   ])('reject %s with %j', (file, text, problem) => {
     expect(tidySource(tree({ [file]: text }))).toEqual([expect.stringContaining(problem)])
+  })
+
+  test('tell a release before 1.0 from an IP address and a later release', () => {
+    const files = { 'docs/a.md': 'Since 0.10.3.', 'src/b.ts': '10.0.1.2, 0.1.2.3, 1.0.0, 20.19.0' }
+    expect(filesWithEarlyReleases(tree(files))).toEqual(['docs/a.md'])
   })
 
   test('find an oversized directory', () => {

@@ -1,6 +1,6 @@
 /** Project rules for source lines that no linter checks. test/tidy.test.ts runs them. */
-import { readFileSync } from 'node:fs'
-import { dirname } from 'node:path'
+import { readdirSync, readFileSync } from 'node:fs'
+import { dirname, join } from 'node:path'
 import { pathBelow, sourceFiles } from './imports.js'
 import { LAYERS } from './layers.js'
 
@@ -118,4 +118,34 @@ export function oversizedDirectories(root: string): string[] {
   return [...counts]
     .filter(([, count]) => count > FILES_PER_DIRECTORY_MAX)
     .map(([directory, count]) => `${directory}: ${count} files`)
+}
+
+/** A release of this project before 1.0, but not a part of an IP address. */
+const EARLY_RELEASE = /(?<![\w.])0\.[1-9]\d?\.\d(?!\.?\d)/
+
+/** The files that may name such a release: code that reads its stored data, and its upgrade steps. */
+export const EARLY_RELEASE_FILES: readonly string[] = [
+  'docs/operate/upgrade.md',
+  'docs/reference/advisories.md',
+  // Until the results of those releases have been measured again.
+  'docs/reference/benchmarks.md',
+  'src/join/marker-files.ts',
+  'src/member/compose/restore-state.ts',
+  'src/platform/leveldb/verify/split-keys.ts',
+  'src/server/bootstrap/cluster-history.ts',
+  'src/server/datadir/rollback-marker.ts',
+  'src/server/recovery/leveldb-tables.ts',
+  'src/server/recovery/plan.ts',
+  'src/store/backend/migrate-backend.ts',
+]
+
+/** The files of the manual and the source that name a release before 1.0, relative to `root`. */
+export function filesWithEarlyReleases(root: string): string[] {
+  return ['docs', 'src']
+    .flatMap((name) => readdirSync(join(root, name), { recursive: true, withFileTypes: true }))
+    .filter(({ name }) => /\.(md|ts)$/.test(name))
+    .map((entry) => join(entry.parentPath, entry.name))
+    .filter((file) => EARLY_RELEASE.test(readFileSync(file, 'utf8')))
+    .map((file) => pathBelow(root, file))
+    .sort()
 }
