@@ -2,12 +2,12 @@
 
 import { crc32c } from '../../base/bytes/crc32c.js'
 import { chunksOf, type LargeBytes } from '../../base/bytes/large-bytes.js'
+import { JsonReader, type OnLongString } from '../../base/format/json-reader.js'
 import { formatRfc3339Nano, parseRfc3339 } from '../../base/format/rfc3339.js'
 import { runAtOnce, type SlicedWork } from '../../base/scheduling/sliced-work.js'
 import { CLUSTER_NAMESPACE } from '../../base/v2/paths.js'
 import type { V2Action, V2Event, V2NodeView } from './event.js'
 import { EventHistory } from './event-history.js'
-import { JsonReader, type OnLongString } from './json-reader.js'
 import { type Expiry, TreeNode } from './node.js'
 import { childPath, nameOf } from './node-path.js'
 import { STATISTICS, Statistics } from './store-statistics.js'

@@ -3,8 +3,8 @@
 // in chunks of several sizes that share one buffer.
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
+import { JsonReader } from '../../../src/base/format/json-reader.js'
 import { runAtOnce } from '../../../src/base/scheduling/sliced-work.js'
-import { JsonReader } from '../../../src/core/v2store/json-reader.js'
 
 const encoder = new TextEncoder()
 

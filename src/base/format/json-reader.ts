@@ -1,8 +1,8 @@
 /** Reads JSON from chunks of UTF-8, and holds no more of it than one string. */
-import { joinBytes } from '../../base/bytes/join-bytes.js'
-import { latin1FromBytes } from '../../base/bytes/latin1.js'
-import { JSON_DEPTH_MAX } from '../../base/format/go-json.js'
-import type { SlicedWork } from '../../base/scheduling/sliced-work.js'
+import { joinBytes } from '../bytes/join-bytes.js'
+import { latin1FromBytes } from '../bytes/latin1.js'
+import type { SlicedWork } from '../scheduling/sliced-work.js'
+import { JSON_DEPTH_MAX } from './go-json.js'
 
 const QUOTE = 0x22
 const COMMA = 0x2c
