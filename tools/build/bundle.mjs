@@ -20,7 +20,7 @@ const folder = join(dist, 'bundle')
 /**
  * The packages that every start needs. All others are loaded from node_modules when they are used.
  */
-const BUNDLED = new Set(['fastify', 'level', 'pino', 'prom-client'])
+const BUNDLED = new Set(['@noble/hashes/legacy.js', 'fastify', 'level', 'pino', 'prom-client'])
 /**
  * fastify uses these for routes with JSON schemas. No route has one, so leaving them out saves half
  * a megabyte.
