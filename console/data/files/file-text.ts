@@ -1,4 +1,5 @@
 /** Detects the encoding of a text file and decodes it. */
+import { textFromBytes } from '../../../src/base/bytes/byte-text.js'
 
 /** The encoding in which spreadsheets save CSV by default. */
 const LEGACY = 'windows-1252'
@@ -24,44 +25,13 @@ export function decodeTextFile(bytes: Uint8Array<ArrayBuffer>): string {
 }
 
 function encodingErrorMessage(bytes: Uint8Array<ArrayBuffer>): string {
-  const at = firstInvalidOffset(bytes)
-  const line = bytes.subarray(0, at).reduce((count, byte) => count + (byte === 10 ? 1 : 0), 1)
-  const character = new TextDecoder(LEGACY).decode(bytes.subarray(at, at + 1))
+  const text = textFromBytes(bytes)
+  // An invalid byte is decoded to a lone surrogate, whose low 8 bits are that byte.
+  const at = text.search(/\p{Surrogate}/u)
+  const line = text.slice(0, at).split('\n').length
+  const character = new TextDecoder(LEGACY).decode(Uint8Array.of(text.charCodeAt(at) & 0xff))
   return (
     `Line ${line} is not UTF-8. In Windows-1252 it has “${character}” there. ` +
     'Save the file as UTF-8 (Excel calls it “CSV UTF-8”) and choose it again.'
   )
-}
-
-/** The offset of the first invalid UTF-8 sequence. */
-function firstInvalidOffset(bytes: Uint8Array<ArrayBuffer>): number {
-  // Binary search. `good` is a length that is valid apart from a truncated last character.
-  let [good, bad] = [0, bytes.length + CHARACTER_BYTES_MAX]
-  while (good + 1 < bad) {
-    const middle = (good + bad) >> 1
-    if (validPrefixLength(bytes, middle) !== undefined) good = middle
-    else bad = middle
-  }
-  return validPrefixLength(bytes, good) ?? 0
-}
-
-const CHARACTER_BYTES_MAX = 4
-
-/**
- * Shortens `length` by up to three bytes until the prefix is valid UTF-8; undefined = it never is.
- */
-function validPrefixLength(bytes: Uint8Array<ArrayBuffer>, length: number): number | undefined {
-  for (let end = length; end > length - CHARACTER_BYTES_MAX && end >= 0; end--) {
-    if (end <= bytes.length && isUtf8(bytes.subarray(0, end))) return end
-  }
-  return undefined
-}
-
-function isUtf8(bytes: Uint8Array<ArrayBuffer>): boolean {
-  try {
-    new TextDecoder('utf-8', { fatal: true }).decode(bytes)
-    return true
-  } catch {
-    return false
-  }
 }

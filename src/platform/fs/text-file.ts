@@ -5,13 +5,13 @@
 import { createReadStream, readFileSync } from 'node:fs'
 import { TextDecoder } from 'node:util'
 
-/** The length of a UTF-16 byte order mark. */
-const MARK_BYTES = 2
-
-/** The encoding that a byte order mark announces; UTF-8 if there is none. */
+/**
+ * The encoding that a byte order mark announces; UTF-8 if there is none. A pipe may deliver the
+ * mark's first byte alone, which is enough, because that byte does not occur in UTF-8.
+ */
 export function encodingOf([first, second]: Uint8Array): 'utf-8' | 'utf-16le' | 'utf-16be' {
-  if (first === 0xff && second === 0xfe) return 'utf-16le'
-  return first === 0xfe && second === 0xff ? 'utf-16be' : 'utf-8'
+  if (first === 0xff && (second ?? 0xfe) === 0xfe) return 'utf-16le'
+  return first === 0xfe && (second ?? 0xff) === 0xff ? 'utf-16be' : 'utf-8'
 }
 
 /** The text without a leading byte order mark. */
@@ -44,23 +44,6 @@ export function readPasswordFile(path: string): string {
   return count < lines.length ? password.replace(/\r$/, '') : password
 }
 
-/** The decoded chunks of a file or a pipe. */
-async function* readChunks(path: string): AsyncGenerator<string> {
-  let decoder: TextDecoder | undefined
-  let start = Buffer.alloc(0)
-  for await (const chunk of createReadStream(path) as AsyncIterable<Buffer>) {
-    if (decoder !== undefined) {
-      yield decoder.decode(chunk, { stream: true })
-      continue
-    }
-    start = Buffer.concat([start, chunk])
-    if (start.length < MARK_BYTES) continue
-    decoder = new TextDecoder(encodingOf(start))
-    yield decoder.decode(start, { stream: true })
-  }
-  yield decoder?.decode() ?? decodeText(start)
-}
-
 /** A line of a text file, without its line end and trailing whitespace. */
 export interface TextLine {
   /** Starts at 1, and counts blank lines too. */
@@ -68,12 +51,17 @@ export interface TextLine {
   readonly text: string
 }
 
-/** The lines of a file that are not blank, read incrementally. Rejects with the system's error. */
+/**
+ * The lines of a file or a pipe that are not blank, read incrementally. Rejects with the system's
+ * error. `node:readline` would also end a line at U+2028, which a JSON string may contain.
+ */
 export async function* readLines(path: string): AsyncGenerator<TextLine, undefined> {
+  let decoder: TextDecoder | undefined
   let number = 1
   let partial = ''
-  for await (const chunk of readChunks(path)) {
-    const [first = '', ...others] = chunk.split('\n')
+  for await (const chunk of createReadStream(path) as AsyncIterable<Buffer>) {
+    decoder ??= new TextDecoder(encodingOf(chunk))
+    const [first = '', ...others] = decoder.decode(chunk, { stream: true }).split('\n')
     partial += first
     for (const next of others) {
       const text = partial.trimEnd()
@@ -82,6 +70,6 @@ export async function* readLines(path: string): AsyncGenerator<TextLine, undefin
       partial = next
     }
   }
-  const text = partial.trimEnd()
+  const text = (partial + (decoder?.decode() ?? '')).trimEnd()
   if (text !== '') yield { number, text }
 }

@@ -3,7 +3,7 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
-import { readLines, readPasswordFile } from '../../../src/platform/fs/text-file.js'
+import { encodingOf, readLines, readPasswordFile } from '../../../src/platform/fs/text-file.js'
 import { outgoingPem } from '../../../src/platform/tls/outgoing-tls.js'
 import { assertCompletePem } from '../../../src/platform/tls/pem-files.js'
 import { ReloadedPair } from '../../../src/platform/tls/reloaded-pair.js'
@@ -55,13 +55,17 @@ describe.each(Object.entries(FORMS))('with %s', (name, form) => {
     expect([...revokedSerials(crl)]).toEqual(['07'])
   })
 
+  test('the first byte shows the encoding, because a pipe may deliver it alone', () => {
+    expect(encodingOf(form('a').subarray(0, 1))).toBe(encodingOf(form('a')))
+  })
+
   test('a password', () => {
     const password = name === 'trailing spaces' ? 'pä ß \t' : 'pä ß'
     expect(readPasswordFile(saved('p', form('pä ß\n')))).toBe(password)
   })
 
   test('lines, also longer than one read', async () => {
-    const long = '€'.repeat(70_000)
+    const long = `${'€'.repeat(70_000)}\u2028\r.`
     const lines = []
     for await (const line of readLines(saved('l', form(`a\n\n${long}\nb\n`)))) lines.push(line)
     expect(lines).toEqual([

@@ -70,6 +70,10 @@ describe('a CSV file', () => {
       Buffer.concat([Buffer.from('key,value\nü,'), Buffer.from([0xfc])]),
       'Line 2 is not UTF-8. In Windows-1252 it has “ü”',
     ],
+    [
+      Buffer.concat([Buffer.from('key,value\n\ufffd,😀\n'), Buffer.from('naïve,1', 'latin1')]),
+      'Line 3 is not UTF-8. In Windows-1252 it has “ï”',
+    ],
     ['name,value\na,1\n', 'Line 1 has no column “key”'],
     ['All keys of staging\nkey,value\na,1\n', 'Line 1 has no column “key”'],
     ['// Staging\n// only\n{"a": "1"}', 'Line 1 is a comment, which JSON does not allow.'],
