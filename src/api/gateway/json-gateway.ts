@@ -2,6 +2,7 @@ import type { IncomingMessage, ServerResponse } from 'node:http'
 import { isBytes } from '../../base/any-realm.js'
 import { invariant } from '../../base/invariant.js'
 import { MemoryBudget } from '../../base/scheduling/memory-budget.js'
+import { Semaphore } from '../../base/scheduling/semaphore.js'
 import { failureOfHandler } from '../../net/grpc/call-failures.js'
 import type { MemoryCallOptions, ResponseReceiver } from '../../net/grpc/memory-call.js'
 import type { CalledMethod, MemoryChannel } from '../../net/grpc/memory-channel.js'
@@ -15,7 +16,7 @@ import { NodeReply, type Reply } from '../../net/http1/response/reply.js'
 import { type HeaderList, JSON_TYPE, sendResponse } from '../../net/http1/response/send.js'
 import type { ChunkedResponse, RpcFailure, RpcMethod } from '../../ports/rpc.js'
 import { callOptionsOf, fastPathOptionsOf } from './call-options.js'
-import { CallSlots } from './call-slots.js'
+import { acquireSlot } from './call-slots.js'
 import { sendChunkedJson } from './chunked-response.js'
 import {
   failureBody,
@@ -70,7 +71,7 @@ interface Exchange {
 /** The v3 API as JSON over HTTP: each request is a call of the method table. */
 export class Gateway {
   readonly #options: GatewayOptions
-  readonly #slots: CallSlots
+  readonly #slots: Semaphore
   readonly #openCalls = new OpenCalls()
   readonly #routes = new Map<string, Route>()
   /** Built on first request. */
@@ -78,7 +79,7 @@ export class Gateway {
 
   constructor(options: GatewayOptions) {
     this.#options = options
-    this.#slots = new CallSlots(options.callsMax ?? Number.POSITIVE_INFINITY)
+    this.#slots = new Semaphore(options.callsMax ?? Number.POSITIVE_INFINITY)
     const methods = new Map(options.methods.map((method) => [method.path, method]))
     for (const [path, name] of METHOD_OF_PATH) {
       const method = methods.get(name)
@@ -187,7 +188,7 @@ export class Gateway {
         const encoded = borrowed.slice()
         const start = (): void =>
           channel.unaryWithCallbacks(called.path, encoded, options, callbacks)
-        slots.acquire(reply.socket, options).then(start, fail)
+        acquireSlot(slots, reply.socket, options).then(start, fail)
       }
     } catch (error) {
       fail(error)
@@ -224,7 +225,7 @@ export class Gateway {
         checkSize(encoded, receiveBytesMax)
         const signal = this.#openCalls.begin(response)
         if (method.isUnbounded === true) destroyOnHalfClose(request, response)
-        const options = await this.#slots.acquire(request.socket, given)
+        const options = await acquireSlot(this.#slots, request.socket, given)
         const result = await this.#call(called.path, encoded, { ...options, signal }).finally(() =>
           this.#slots.release(),
         )

@@ -23,6 +23,12 @@ export class FairQueue<Item> {
     this.#count++
   }
 
+  /** Removes all items of a client. */
+  delete(client: string): void {
+    this.#count -= this.#queues.get(client)?.count ?? 0
+    this.#queues.delete(client)
+  }
+
   /** Dequeues the oldest item of the next client; undefined if nothing is queued. */
   shift(): Item | undefined {
     const client = this.#queues.has(NO_CLIENT) ? NO_CLIENT : this.#queues.keys().next().value
