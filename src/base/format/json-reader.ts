@@ -2,7 +2,9 @@
 import { joinBytes } from '../bytes/join-bytes.js'
 import { latin1FromBytes } from '../bytes/latin1.js'
 import type { SlicedWork } from '../scheduling/sliced-work.js'
-import { JSON_DEPTH_MAX } from './go-json.js'
+
+/** Maximum nesting depth of parsed JSON. Members nest three deep; Go's own limit is 10,000. */
+export const JSON_DEPTH_MAX = 64
 
 const QUOTE = 0x22
 const COMMA = 0x2c
@@ -14,6 +16,7 @@ const END = -1
 const LONG_BYTES_MIN = 1024
 /** The longest number. */
 const WORD_LENGTH_MAX = 64
+const INTEGER = /^-?(?:0|[1-9]\d*)$/
 
 const NO_BYTES: Uint8Array = new Uint8Array(0)
 const utf8 = new TextDecoder()
@@ -66,6 +69,16 @@ export class JsonReader {
     return name
   }
 
+  /** Enters the next value if it is a list. Call `hasItem` until it has ended. */
+  enterList(): boolean {
+    return this.#enter(OPEN_LIST)
+  }
+
+  /** Whether the list has another item, which must be read next. */
+  hasItem(): boolean {
+    return this.#hasElement(CLOSE_LIST)
+  }
+
   /** Whether the next value is neither an object nor a list. */
   get isAtScalar(): boolean {
     const byte = this.#peek()
@@ -74,15 +87,14 @@ export class JsonReader {
 
   /** Reads a string, a number, a boolean or null. */
   scalar(onLongString?: OnLongString): unknown {
-    if (this.#peek() === QUOTE) return this.#string(onLongString)
-    let word = ''
-    for (let byte = this.#byte(); !endsWord(byte); byte = this.#byte()) {
-      if (word.length >= WORD_LENGTH_MAX) throw this.#unexpected()
-      word += String.fromCharCode(byte)
-      this.#at++
-    }
-    if (word === '') throw this.#unexpected()
-    return JSON.parse(word)
+    return this.#peek() === QUOTE ? this.#string(onLongString) : JSON.parse(this.#word())
+  }
+
+  /** Like `scalar`, but an integer is a bigint. */
+  exactScalar(): string | number | bigint | boolean | null {
+    if (this.#peek() === QUOTE) return this.#string()
+    const word = this.#word()
+    return INTEGER.test(word) ? BigInt(word) : JSON.parse(word)
   }
 
   /** Reads any value that nests at most JSON_DEPTH_MAX deep. Objects have no prototype. */
@@ -90,9 +102,9 @@ export class JsonReader {
     if (this.takePause()) yield
     if (this.isAtScalar) return this.scalar(onLongString)
     if (depth >= JSON_DEPTH_MAX) throw new SyntaxError('the JSON is nested too deeply')
-    if (this.#enter(OPEN_LIST)) {
+    if (this.enterList()) {
       const list: unknown[] = []
-      while (this.#hasElement(CLOSE_LIST)) list.push(yield* this.value(onLongString, depth + 1))
+      while (this.hasItem()) list.push(yield* this.value(onLongString, depth + 1))
       return list
     }
     this.enterObject()
@@ -123,6 +135,18 @@ export class JsonReader {
     if (byte !== close && byte !== COMMA) throw this.#unexpected()
     this.#at++
     return byte === COMMA
+  }
+
+  /** The text of a number, `true`, `false` or `null`, not yet validated. */
+  #word(): string {
+    let word = ''
+    for (let byte = this.#byte(); !endsWord(byte); byte = this.#byte()) {
+      if (word.length >= WORD_LENGTH_MAX) throw this.#unexpected()
+      word += String.fromCharCode(byte)
+      this.#at++
+    }
+    if (word === '') throw this.#unexpected()
+    return word
   }
 
   #string(onLongString?: OnLongString): string {

@@ -3,7 +3,11 @@
  * unknown fields are skipped, and `null` leaves a field unchanged. Requests and the tree use the
  * same format.
  */
-import { type ExactJson, parseExactJson, parseFirstExactJson } from '../../base/format/go-json.js'
+import {
+  type ExactJson,
+  parseExactJson,
+  parseFirstExactJson,
+} from '../../base/format/exact-json.js'
 import { type GoStrings, NO_PERMISSIONS, type V2Permissions, type V2Role } from './v2-role.js'
 import type { V2UserRequest } from './v2-user.js'
 

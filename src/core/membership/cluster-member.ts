@@ -3,13 +3,8 @@
  */
 
 import { sha1Id } from '../../base/bytes/sha1.js'
-import {
-  compareGo,
-  type ExactJson,
-  parseExactJson,
-  quoteGo,
-  quoteGoList,
-} from '../../base/format/go-json.js'
+import { type ExactJson, parseExactJson } from '../../base/format/exact-json.js'
+import { compareGo, quoteGo, quoteGoList } from '../../base/format/go-json.js'
 import { type ClusterId, clusterId, idToHex, type MemberId, memberId } from '../../base/ids.js'
 
 /** What raft needs of a member. */

@@ -1,5 +1,6 @@
 /** The membership in the backend: buckets members, members_removed, cluster. */
-import { parseExactJson, quoteGo } from '../../base/format/go-json.js'
+import { parseExactJson } from '../../base/format/exact-json.js'
+import { quoteGo } from '../../base/format/go-json.js'
 import { idToHex, type MemberId, memberId, parseHexId } from '../../base/ids.js'
 import { type ClusterMember, encodeMember, parseMember } from './cluster-member.js'
 import {

@@ -1,7 +1,7 @@
 /** Reads a backend's Raft position and membership, and builds a snapshot from them. */
 
 import { latin1FromBytes } from '../../base/bytes/latin1.js'
-import { parseExactJson } from '../../base/format/go-json.js'
+import { parseExactJson } from '../../base/format/exact-json.js'
 import { type LogIndex, logIndex, memberId, type Term, term } from '../../base/ids.js'
 import { MEMBERS_PATH, REMOVED_MEMBERS_PATH } from '../../base/v2/paths.js'
 import { readMembershipRows } from '../../core/membership/membership-rows.js'

@@ -1,7 +1,7 @@
 /** HTTP requests to other members outside of Raft: membership, versions and downgrade status. */
 
 import { failureText } from '../../../base/failure-text.js'
-import { parseExactJson } from '../../../base/format/go-json.js'
+import { parseExactJson } from '../../../base/format/exact-json.js'
 import {
   type ClusterId,
   clusterId,
