@@ -1,9 +1,9 @@
 /** The client of the cluster that backs a discovery service. It tries the members in order. */
 
-import { type IncomingMessage, request } from 'node:http'
+import { type ClientRequest, type IncomingMessage, request } from 'node:http'
 import { type ClientTls, tlsDialer } from '../client/transport/tls.js'
 import { DIAL_TIMEOUT_MS } from '../client/v2/http-route.js'
-import { readWhole } from '../net/http1/request/read-body.js'
+import { sendBuffered } from '../net/http1/buffered-request.js'
 import { networkErrorText, PeerAgent } from '../net/peer/http/dial.js'
 import type { DialUrl } from '../net/peer/http/dial-url.js'
 
@@ -40,15 +40,40 @@ export class KeysUpstream {
     this.#agent.maxFreeSockets = FREE_SOCKETS_MAX
   }
 
-  /**
-   * Resolves to the response of the first reachable member, with its body unread. There is no
-   * timeout. A request fails over to the next member only if it was never sent.
-   */
-  async forward(outgoing: UpstreamRequest, signal: AbortSignal): Promise<IncomingMessage> {
+  /** Resolves to the response, with its body unread. There is no timeout. */
+  forward(outgoing: UpstreamRequest, signal: AbortSignal): Promise<IncomingMessage> {
+    const send = (sent: ClientRequest): Promise<IncomingMessage> =>
+      new Promise((resolve, reject) => {
+        sent.once('response', resolve).on('error', reject).end(outgoing.body)
+      })
+    return this.#tryMembers(outgoing, signal, send)
+  }
+
+  /** Sends a request and buffers its short response. Rejects on timeout. */
+  async ask(outgoing: UpstreamRequest): Promise<{ status: number; body: string }> {
+    const signal = AbortSignal.timeout(RESPONSE_TIMEOUT_MS)
+    const { status, body } = await this.#tryMembers(outgoing, signal, (sent) =>
+      sendBuffered(sent, RESPONSE_BYTES_MAX, outgoing.body),
+    )
+    return { status, body: body.toString('utf8') }
+  }
+
+  close(): void {
+    this.#agent.destroy()
+  }
+
+  /** A request fails over to the next member only if it was never sent. */
+  async #tryMembers<Response>(
+    { method, path, headers }: UpstreamRequest,
+    signal: AbortSignal,
+    send: (sent: ClientRequest) => Promise<Response>,
+  ): Promise<Response> {
     let failure = new Error('no member is known')
     for (let tried = 0; tried < this.#members.length; tried += 1) {
+      const peerUrl = this.#members[this.#at % this.#members.length]
+      const to = { method, path, agent: this.#agent, peerUrl, signal }
       try {
-        return await this.#send(outgoing, signal)
+        return await send(request({ ...to, headers: { ...headers, host: peerUrl?.host } }))
       } catch (error) {
         failure = error as Error
         if (!/^(?:dial|connect|getaddrinfo) /.test(networkErrorText(failure))) break
@@ -56,30 +81,5 @@ export class KeysUpstream {
       }
     }
     throw new UpstreamUnavailable(failure.message, { cause: failure })
-  }
-
-  /** Sends a request and buffers its short response. Rejects on timeout. */
-  async ask(outgoing: UpstreamRequest): Promise<{ status: number; body: string }> {
-    const response = await this.forward(outgoing, AbortSignal.timeout(RESPONSE_TIMEOUT_MS))
-    const body = await readWhole(response, RESPONSE_BYTES_MAX)
-    return { status: response.statusCode ?? 0, body: body.toString('utf8') }
-  }
-
-  close(): void {
-    this.#agent.destroy()
-  }
-
-  #send(
-    { body, headers, ...target }: UpstreamRequest,
-    signal: AbortSignal,
-  ): Promise<IncomingMessage> {
-    const peerUrl = this.#members[this.#at % this.#members.length]
-    const to = { agent: this.#agent, peerUrl, signal }
-    return new Promise((resolve, reject) => {
-      request({ ...target, ...to, headers: { ...headers, host: peerUrl?.host } })
-        .once('response', resolve)
-        .on('error', reject)
-        .end(body)
-    })
   }
 }

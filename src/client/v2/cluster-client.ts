@@ -1,8 +1,8 @@
 /** The v2 API client: fails over between endpoints, and reports errors like Go's client. */
 
 import { type IncomingHttpHeaders, request, STATUS_CODES } from 'node:http'
+import { type BufferedResponse, sendBuffered } from '../../net/http1/buffered-request.js'
 import { escapePath } from '../../net/http1/request/go-path.js'
-import { readWhole } from '../../net/http1/request/read-body.js'
 import { isReadMethod, whenConnected } from '../../net/http1/resend.js'
 import { type DialUrl, parseDialUrl } from '../../net/peer/http/dial-url.js'
 import { setTimeout } from '../../platform/timers.js'
@@ -198,7 +198,8 @@ export class ClusterClient {
       if (status >= 500) throw new V2Unavailable('member', serverErrorText(endpoint, status))
       if (status < 300 || status >= 400) {
         const clusterId = String(headers['x-etcd-cluster-id'] ?? '')
-        return { status, body, index: Number(headers['x-etcd-index'] ?? 0), clusterId }
+        const index = Number(headers['x-etcd-index'] ?? 0)
+        return { status, body: body.toString(), index, clusterId }
       }
       url = redirectOf(headers, url)
     }
@@ -206,46 +207,34 @@ export class ClusterClient {
   }
 
   /** Resolves to the complete response. Rejects with a V2Unavailable. */
-  #send(
+  async #send(
     url: DialUrl,
     endpoint: string,
     { method, body: given, isWait, isQuiet, signal, onConnected }: V2HttpRequest,
-  ): Promise<{ status: number; headers: IncomingHttpHeaders; body: string }> {
+  ): Promise<BufferedResponse> {
     const { responseBytesMax = RESPONSE_BYTES_MAX, credentials, timeoutMs = 0 } = this.#options
     const isForm = typeof given === 'object'
     const body = isForm ? encodeForm(given) : given
     const type = isForm ? 'application/x-www-form-urlencoded' : 'application/json'
     if (isQuiet !== true) this.#options.onRequest?.({ method, url, body })
-    return new Promise((resolve, reject) => {
-      const routeOptions = this.#options.route(url)
-      const content = body === undefined ? {} : { 'content-type': type }
-      const sent = request({
-        ...routeOptions,
-        ...(signal && { signal }),
-        method,
-        headers: { host: url.host, ...content, ...routeOptions.headers },
-        auth: credentials && `${credentials.username}:${credentials.password}`,
-      })
-      if (onConnected !== undefined) whenConnected(sent, onConnected)
-      const late = `client: endpoint ${endpoint} exceeded header timeout`
-      const isLimited = isWait !== true && timeoutMs > 0
-      const end = (): unknown => sent.destroy(new Error(late))
-      const timer = isLimited ? setTimeout(end, timeoutMs) : undefined
-      const fail = (error: Error): void => {
-        clearTimeout(timer)
-        reject(V2Unavailable.from(error))
-        sent.destroy()
-      }
-      sent.on('error', fail)
-      sent.on('response', (response) => {
-        clearTimeout(timer)
-        const { statusCode: status = 0, headers } = response
-        readWhole(response, responseBytesMax).then(
-          (bytes) => resolve({ status, headers, body: bytes.toString() }),
-          fail,
-        )
-      })
-      sent.end(body)
+    const routeOptions = this.#options.route(url)
+    const content = body === undefined ? {} : { 'content-type': type }
+    const sent = request({
+      ...routeOptions,
+      ...(signal && { signal }),
+      method,
+      headers: { host: url.host, ...content, ...routeOptions.headers },
+      auth: credentials && `${credentials.username}:${credentials.password}`,
+    })
+    if (onConnected !== undefined) whenConnected(sent, onConnected)
+    const late = `client: endpoint ${endpoint} exceeded header timeout`
+    const isLimited = isWait !== true && timeoutMs > 0
+    const end = (): unknown => sent.destroy(new Error(late))
+    const timer = isLimited ? setTimeout(end, timeoutMs) : undefined
+    sent.once('response', () => clearTimeout(timer))
+    return sendBuffered(sent, responseBytesMax, body).catch((error: Error) => {
+      clearTimeout(timer)
+      throw V2Unavailable.from(error)
     })
   }
 }

@@ -1,12 +1,7 @@
-import {
-  type IncomingMessage,
-  request as openRequest,
-  type Server,
-  type ServerResponse,
-} from 'node:http'
+import type { IncomingMessage, Server, ServerResponse } from 'node:http'
 import { isProfilePath, serveProfile, startProfiling } from '../../api/ops/pprof-routes.js'
 import { failureText } from '../../base/failure-text.js'
-import { readWhole } from '../../net/http1/request/read-body.js'
+import { sendBuffered } from '../../net/http1/buffered-request.js'
 import {
   sendMethodNotAllowed,
   sendResponse,
@@ -14,8 +9,9 @@ import {
   TEXT_TYPE,
 } from '../../net/http1/response/send.js'
 import { createSerialServer } from '../../net/http1/serial-server.js'
-import { type DialOptions, dial } from '../../net/peer/http/dial.js'
-import { type DialUrl, parseDialUrl } from '../../net/peer/http/dial-url.js'
+import type { DialOptions } from '../../net/peer/http/dial.js'
+import { parseDialUrl } from '../../net/peer/http/dial-url.js'
+import { openPeerRequest } from '../../net/peer/http/peer-request.js'
 import type { Log } from '../../ports/log.js'
 import type { ProxyMetrics } from './proxy-metrics.js'
 
@@ -83,30 +79,15 @@ export class HttpEndpoints {
 
   async #serveMemberMetrics(response: ServerResponse): Promise<void> {
     try {
-      const text = await this.#fetch(parseDialUrl(this.#options.memberUrl()))
+      const { memberUrl, dial: agent } = this.#options
+      const url = { ...parseDialUrl(memberUrl()), pathname: '' }
+      const outgoing = openPeerRequest(url, { method: 'GET', path: '/metrics', headers: {}, agent })
+      outgoing.setTimeout(METRICS_TIMEOUT_MS, () => outgoing.destroy(new Error('i/o timeout')))
+      const text = (await sendBuffered(outgoing, METRICS_BYTES_MAX)).body.toString('utf8')
       sendResponse(response, 200, ['Content-Type', 'text/plain; version=0.0.4'], text)
     } catch {
       sendTextResponse(response, 500, [], 'Internal server error')
     }
-  }
-
-  #fetch(url: DialUrl): Promise<string> {
-    return new Promise((resolve, reject) => {
-      const outgoing = openRequest({
-        path: '/metrics',
-        headers: { Host: url.host },
-        createConnection: () => dial({ ...url, pathname: '' }, this.#options.dial),
-      })
-      outgoing.setTimeout(METRICS_TIMEOUT_MS, () => outgoing.destroy(new Error('i/o timeout')))
-      outgoing.on('error', reject)
-      outgoing.once('response', (incoming) => {
-        readWhole(incoming, METRICS_BYTES_MAX).then(
-          (body) => resolve(body.toString('utf8')),
-          reject,
-        )
-      })
-      outgoing.end()
-    })
   }
 }
 

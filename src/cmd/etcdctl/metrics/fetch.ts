@@ -3,14 +3,15 @@ import type { Agent, IncomingMessage } from 'node:http'
 import { type ConnectionOptions, TLSSocket } from 'node:tls'
 import type { ClientOptions } from '../../../client/client.js'
 import { targetOf } from '../../../client/transport/proxy-settings.js'
+import { sendBuffered } from '../../../net/http1/buffered-request.js'
 import { parseDialUrl } from '../../../net/peer/http/dial-url.js'
 import { connectTls } from '../../../platform/tls/connect-tls.js'
 import { opensslCiphers } from '../../../platform/tls/openssl-ciphers.js'
 import { linkedChain } from '../../../platform/tls/peer-chain.js'
 import { readPemForOpenssl } from '../../../platform/tls/pem-files.js'
 
-/** Maximum response length in characters. A typical metrics response has a few hundred thousand. */
-const TEXT_MAX = 32 * 1024 * 1024
+/** Maximum response size. A typical metrics response has a few hundred kilobytes. */
+const RESPONSE_BYTES_MAX = 32 * 1024 * 1024
 
 interface FetchOptions {
   readonly tls: ClientOptions['tls']
@@ -47,14 +48,14 @@ function secureAgent(): Agent {
 }
 
 /** Fetches an HTTP path from the member at `endpoint`. */
-export function fetchFromMember(
+export async function fetchFromMember(
   endpoint: string,
   path: string,
   { tls, timeoutMs, readsCertificates = false, token }: FetchOptions,
 ): Promise<MemberHttpResponse> {
   const scheme = tls === undefined ? 'http' : 'https'
   const url = parseDialUrl(/^https?:\/\//.test(endpoint) ? endpoint : `${scheme}://${endpoint}`)
-  if (url.problem !== undefined) return Promise.reject(new Error(url.problem))
+  if (url.problem !== undefined) throw new Error(url.problem)
   const read = (file = ''): string | undefined =>
     file === '' ? undefined : readPemForOpenssl(file)
   const files = { ca: read(tls?.caFile), cert: read(tls?.certFile), key: read(tls?.keyFile) }
@@ -65,23 +66,15 @@ export function fetchFromMember(
       ? process.getBuiltinModule('node:https')
       : process.getBuiltinModule('node:http')
   const agent = url.protocol === 'https:' ? secureAgent() : undefined
-  return new Promise((resolve, reject) => {
-    const request = send({ ...targetOf(url), path, ...options, agent }, (response) => {
-      let text = ''
-      const status = response.statusCode ?? 0
-      const dateMs = Date.parse(response.headers.date ?? '')
-      const certificates = readsCertificates ? chainOf(response) : []
-      response.setEncoding('utf8').on('data', (chunk: string) => {
-        text += chunk
-        if (text.length > TEXT_MAX) request.destroy(new Error('the response is too large'))
-      })
-      response.on('end', () => resolve({ text, status, dateMs, certificates }))
-      response.on('error', reject)
-    })
-    if (token !== undefined) request.setHeader('Authorization', token)
-    request.on('timeout', () => request.destroy(new Error('timeout')))
-    request.on('error', reject).end()
+  const request = send({ ...targetOf(url), path, ...options, agent })
+  if (token !== undefined) request.setHeader('Authorization', token)
+  request.on('timeout', () => request.destroy(new Error('timeout')))
+  let certificates: readonly X509Certificate[] = []
+  request.once('response', (response) => {
+    if (readsCertificates) certificates = chainOf(response)
   })
+  const { status, headers, body } = await sendBuffered(request, RESPONSE_BYTES_MAX)
+  return { text: body.toString(), status, dateMs: Date.parse(headers.date ?? ''), certificates }
 }
 
 /** Fetches the member's metrics in the Prometheus text format. */

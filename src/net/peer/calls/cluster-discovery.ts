@@ -9,9 +9,10 @@ import {
   memberId,
   parseHexId,
 } from '../../../base/ids.js'
+import type { BufferedResponse } from '../../http1/buffered-request.js'
 import type { DialOptions } from '../http/dial.js'
 import { parseDialUrl } from '../http/dial-url.js'
-import { callPeer, type PeerResponse } from '../http/peer-request.js'
+import { callPeer } from '../http/peer-request.js'
 import { FORCED_REMOVALS_HEADER, MEMBER_ID_HEADER } from '../protocol/peer-headers.js'
 
 /** These responses are small; even a cluster of 1,000 members stays far below this limit. */
@@ -47,7 +48,7 @@ interface RemoteVersions {
   readonly etcdcluster: string
 }
 
-async function get(url: string, path: string, options: CallOptions): Promise<PeerResponse> {
+async function get(url: string, path: string, options: CallOptions): Promise<BufferedResponse> {
   const { timeoutMs } = options
   const response = await callPeer({
     url: parseDialUrl(url),

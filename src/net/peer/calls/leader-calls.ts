@@ -12,9 +12,10 @@ import {
   LeaseTimeToLiveRequest,
   LeaseTimeToLiveResponse,
 } from '../../../wire/rpc.js'
+import type { BufferedResponse } from '../../http1/buffered-request.js'
 import type { PeerAgent } from '../http/dial.js'
 import { parseDialUrl } from '../http/dial-url.js'
-import { callPeer, type PeerResponse } from '../http/peer-request.js'
+import { callPeer } from '../http/peer-request.js'
 import type { CallOptions } from './cluster-discovery.js'
 
 /** The endpoint where a member reports the peers it has not heard from recently. Not in etcd. */
@@ -79,7 +80,7 @@ async function requestFromAny(
 ): Promise<Buffer> {
   let last: DaemonError = new DaemonError('NO_LEADER')
   for (const url of urls) {
-    let reply: PeerResponse
+    let reply: BufferedResponse
     try {
       reply = await callPeer({
         url: parseDialUrl(url),

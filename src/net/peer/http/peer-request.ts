@@ -1,7 +1,7 @@
 /** Non-streaming HTTP requests to peers: pipelined messages, probes and calls to other members. */
 
-import { type Agent, type ClientRequest, type IncomingMessage, request } from 'node:http'
-import { readWhole } from '../../http1/request/read-body.js'
+import { type Agent, type ClientRequest, request } from 'node:http'
+import { type BufferedResponse, sendBuffered } from '../../http1/buffered-request.js'
 import { isReadMethod, isResetOfReusedSocket } from '../../http1/resend.js'
 import { type DialOptions, dial, networkErrorText } from './dial.js'
 import type { DialUrl } from './dial-url.js'
@@ -25,12 +25,6 @@ export function openPeerRequest(
   return request({ method, path, headers: { Host: url.host, ...headers }, ...connection })
 }
 
-export interface PeerResponse {
-  readonly status: number
-  readonly headers: IncomingMessage['headers']
-  readonly body: Buffer
-}
-
 interface PeerCall {
   readonly url: DialUrl
   readonly method: 'GET' | 'POST'
@@ -51,51 +45,34 @@ interface PeerCall {
  * One request and its whole response. Rejects with Go's wording of network failures. An idempotent
  * request is retried once if a keep-alive connection is reset.
  */
-export function callPeer(
-  call: PeerCall,
-  isRetry = false,
-): Promise<PeerResponse> & { abort(): void } {
+export function callPeer(call: PeerCall): Promise<BufferedResponse> & { abort(): void } {
   const { body, isIdempotent = isReadMethod(call.method), timers = NODE_TIMERS } = call
-  const outgoing = openPeerRequest(call.url, {
-    ...call,
-    headers: { ...call.headers, ...(body === undefined ? {} : { 'Content-Length': body.length }) },
-  })
-  let abortRetry: (() => void) | undefined
-  const result = new Promise<PeerResponse>((resolve, reject) => {
+  const length = body === undefined ? {} : { 'Content-Length': body.length }
+  let outgoing: ClientRequest
+  let isAborted = false
+  const attempt = (mayRetry: boolean): Promise<BufferedResponse> => {
+    outgoing = openPeerRequest(call.url, { ...call, headers: { ...call.headers, ...length } })
     const cancelTimeout = timers.later(call.timeoutMs, () =>
       outgoing.destroy(new Error('i/o timeout')),
     )
-    const fail = (error: Error): void => {
-      cancelTimeout()
-      reject(new Error(networkErrorText(error), { cause: error }))
-      // A partly read response would keep its connection occupied.
-      outgoing.destroy()
-    }
-    outgoing.on('error', (error: NodeJS.ErrnoException) => {
-      if (!isIdempotent || isRetry || !isResetOfReusedSocket(outgoing, error)) {
-        fail(error)
-        return
-      }
-      cancelTimeout()
-      const retry = callPeer(call, true)
-      abortRetry = () => retry.abort()
-      retry.then(resolve, reject)
-    })
-    outgoing.on('response', (response) => {
-      const { socket, statusCode: status = 0, headers } = response
-      readWhole(response, call.responseBytesMax).then((content) => {
+    return sendBuffered(outgoing, call.responseBytesMax, body).then(
+      (response) => {
         cancelTimeout()
         // The connection may lead to another member that has taken over the address, so the next
         // call must resolve the name again. Status 404 is the usual response for an expired lease.
-        if (status >= 400 && status !== 404) socket.destroy()
-        resolve({ status, headers, body: content })
-      }, fail)
-    })
-  })
-  outgoing.end(body)
-  const abort = (): void => {
-    outgoing.destroy(new Error('stopped'))
-    abortRetry?.()
+        if (response.status >= 400 && response.status !== 404) outgoing.socket?.destroy()
+        return response
+      },
+      (error: Error) => {
+        cancelTimeout()
+        if (mayRetry && !isAborted && isResetOfReusedSocket(outgoing, error)) return attempt(false)
+        throw new Error(networkErrorText(error), { cause: error })
+      },
+    )
   }
-  return Object.assign(result, { abort })
+  const abort = (): void => {
+    isAborted = true
+    outgoing.destroy(new Error('stopped'))
+  }
+  return Object.assign(attempt(isIdempotent), { abort })
 }
