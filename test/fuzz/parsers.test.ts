@@ -23,7 +23,6 @@ import {
   MessageFrameDecoder,
   MessageFrameEncoder,
 } from '../../src/net/peer/frames/message-frames.js'
-import { ResponseParser } from '../../src/net/peer/stream/response-parser.js'
 import { decodePem } from '../../src/platform/fs/text-file.js'
 import { assertCompletePem } from '../../src/platform/tls/pem-files.js'
 import { revokedSerials } from '../../src/platform/tls/revocation-list.js'
@@ -138,14 +137,6 @@ const PARSERS: Readonly<Record<string, () => Parser>> = {
       for (let block = 0; block < 2; block++) decoder.decode(input, 0, input.length)
     },
     errors: [Http2ConnectionError],
-  }),
-  'peer response': () => ({
-    samples: latin1(
-      'HTTP/1.1 100 Continue\r\n\r\nHTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n3;x\r\nabc\r\n0\r\nA: b\r\n\r\n',
-      'HTTP/1.1 412 Precondition Failed\r\nContent-Length: 3\r\n\r\nabc',
-    ),
-    parse: inChunks(() => new ResponseParser({ onHeaders: ignore, onBody: ignore, onEnd: ignore })),
-    errors: [StreamFormatError],
   }),
   'peer append stream': () => ({
     samples: [peerStream(new AppendFrameEncoder())],

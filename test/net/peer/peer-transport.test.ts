@@ -269,6 +269,44 @@ describe('streams', () => {
     liar.close()
   })
 
+  const OK = 'HTTP/1.1 200 OK\r\nX-Server-Version: 3.5.0\r\n'
+  const CHUNKED = `${OK}Transfer-Encoding: chunked\r\n\r\n`
+  const NOT_FOUND = 'HTTP/1.1 404 Not Found\r\nX-Server-Version: 3.5.0\r\n'
+  test.each([
+    ['within a chunk', `${CHUNKED}5\r\n`, true, /^EOF$/],
+    ['without chunks', `${OK}\r\n`, true, /^EOF$/],
+    ['at the last chunk of an open connection', `${CHUNKED}0\r\n\r\n`, false, /^EOF$/],
+    ['at a malformed chunk', `${CHUNKED}x\r\n`, false, /chunk/],
+  ])('that end %s are dialled again', async (_how, text, isClosed, reason) => {
+    const one = await dialPeerThatSends(text, isClosed)
+    const lost = () => one.log.lines.filter(({ message: line }) => line.startsWith('lost TCP'))
+    await until(() => lost().length > 2)
+    expect(lost()[0]?.fields.error).toMatch(reason)
+  })
+
+  test.each([
+    ['nothing', '', true, /EOF/],
+    ['another protocol', 'SSH-2.0\r\n', false, /Parse Error/],
+    ['a rejection', `${NOT_FOUND}Content-Length: 1\r\n\r\n.`, false, /failed to find local node/],
+  ])('fail with the reason if the peer sends %s', async (_what, text, isClosed, reason) => {
+    const one = await dialPeerThatSends(text, isClosed)
+    await until(() => one.log.lines.some(({ fields }) => reason.test(String(fields.error))))
+    expect(one.log.has('established TCP streaming connection with remote peer')).toBe(false)
+  })
+
+  async function dialPeerThatSends(text: string, isClosed: boolean): Promise<TestMember> {
+    const peer = createServer((socket) => {
+      socket.on('error', () => undefined)
+      socket.once('data', () => (isClosed ? socket.end(text) : socket.write(text)))
+    })
+    onTestFinished(() => void peer.close())
+    await new Promise<void>((resolve) => peer.listen(0, '127.0.0.1', resolve))
+    const one = await startMember(1)
+    members = [one]
+    one.transport.addPeer(id(2), [`http://127.0.0.1:${(peer.address() as AddressInfo).port}`])
+    return one
+  }
+
   test('are not used with a peer that is too old to support them', async () => {
     const one = await startMember(1)
     let dials = 0

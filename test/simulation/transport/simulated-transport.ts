@@ -98,9 +98,9 @@ class PeerProcess implements Listener {
       dialTimeoutMs: 1000 + electionTimeoutMs,
       sizes: network.options.sizes,
       timings: network.options.timings,
-      connectPlain: (target, onBytes) => {
+      connectPlain: (target) => {
         const url = 'path' in target ? target.path : `http://${target.host}:${target.port}`
-        return network.connect(this, url, onBytes) as unknown as Socket
+        return network.connect(this, url) as unknown as Socket
       },
     })
     this.transport.onSent = (message) => network.links.onSent(host, message)

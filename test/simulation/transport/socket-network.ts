@@ -65,8 +65,8 @@ export class SocketNetwork implements Wire {
   }
 
   /** Starts a connection to the peer port of the machine with this URL. */
-  connect(owner: SocketOwner, url: string, onBytes?: (bytes: Uint8Array) => void): VirtualSocket {
-    const client = new VirtualSocket({ owner, side: 'client', onBytes })
+  connect(owner: SocketOwner, url: string): VirtualSocket {
+    const client = new VirtualSocket({ owner, side: 'client' })
     const place = this.links.hostAt([url])?.place
     if (place === undefined) throw new Error(`no simulated machine has the URL ${url}`)
     const { links, world } = this
@@ -82,7 +82,7 @@ export class SocketNetwork implements Wire {
         return
       }
       const listener = this.#listeners.get(place)
-      const isOut = onBytes !== undefined && world.nowUs < (this.#outageEndsUs.get(place) ?? 0)
+      const isOut = client.isStreamRequest && world.nowUs < (this.#outageEndsUs.get(place) ?? 0)
       const returnUs = links.transitUs(place, owner.place)
       if (listener === undefined || !listener.isListening || isOut) {
         world.queue.after(returnUs, () => client.fail(REFUSED))

@@ -16,11 +16,9 @@ export interface SocketOwner {
 export interface VirtualSocketOptions {
   readonly owner: SocketOwner
   readonly side: 'client' | 'server'
-  /** Receives the incoming bytes in place of the readable side, as `onread` of `net.connect` does. */
-  readonly onBytes?: ((bytes: Uint8Array) => void) | undefined
 }
 
-const OVERWRITTEN = 0xdb
+const STREAM_REQUEST = Buffer.from('GET /raft/stream/')
 const KEEP_ALIVE_MS = 30_000
 
 /**
@@ -51,12 +49,11 @@ export class VirtualSocket extends Duplex implements Endpoint {
     this.#options = options
     options.owner.sockets.add(this)
     this.on('error', () => undefined)
-    if (options.onBytes !== undefined) this.resume()
   }
 
   /** Joins two sockets. The server's end is connected at once, the client's by `onConnected`. */
   static join(client: VirtualSocket, server: VirtualSocket, wire: Wire): void {
-    const isStream = client.#options.onBytes !== undefined
+    const isStream = client.isStreamRequest
     client.#out = new Pipe({ wire, from: client, to: server, isStream })
     server.#out = new Pipe({ wire, from: server, to: client, isStream })
     client.#in = server.#out
@@ -68,6 +65,12 @@ export class VirtualSocket extends Duplex implements Endpoint {
 
   get place(): number {
     return this.#options.owner.place
+  }
+
+  /** Whether the request that waits for this connection opens a peer stream. */
+  get isStreamRequest(): boolean {
+    const start = this.#blocked?.bytes.subarray(0, STREAM_REQUEST.length)
+    return start !== undefined && STREAM_REQUEST.equals(start)
   }
 
   /** Whether this is the writing end of a peer stream. */
@@ -122,7 +125,6 @@ export class VirtualSocket extends Duplex implements Endpoint {
   }
 
   readonly #readReceived = (): void => {
-    const { onBytes } = this.#options
     while (this.#wantsInput && !this.destroyed) {
       const bytes = this.#received.shift()
       if (bytes === undefined) return
@@ -132,15 +134,9 @@ export class VirtualSocket extends Duplex implements Endpoint {
         return
       }
       this.#in?.onRead(bytes.length)
-      if (onBytes === undefined) {
-        // `_read` may be called during the push.
-        this.#wantsInput = false
-        if (this.push(bytes)) this.#wantsInput = true
-      } else {
-        onBytes(bytes)
-        // The production read buffer is reused, so nothing may refer to these bytes any more.
-        bytes.fill(OVERWRITTEN)
-      }
+      // `_read` may be called during the push.
+      this.#wantsInput = false
+      if (this.push(bytes)) this.#wantsInput = true
     }
   }
 

@@ -18,8 +18,6 @@ export const PIPELINE_WORKERS = 4
 export const SNAPSHOTS_MAX = 16
 /** Maximum number of non-member senders whose URLs are remembered. */
 export const REMOTES_MAX = 64
-/** Maximum size of the response headers of a stream request. */
-export const RESPONSE_HEADER_BYTES_MAX = 16 * 1024
 /** Maximum size of the body of an error response. */
 export const ERROR_BODY_BYTES_MAX = 4096
 

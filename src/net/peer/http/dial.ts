@@ -1,7 +1,7 @@
 /** Dials peers over TCP, TLS or a Unix socket, with a dial timeout. */
 
 import { Agent, type AgentOptions, type ClientRequestArgs } from 'node:http'
-import { connect, type LookupFunction, type OnReadOpts, Socket } from 'node:net'
+import { connect, type LookupFunction, Socket } from 'node:net'
 import type { Duplex } from 'node:stream'
 import { type ConnectionOptions, connect as connectTls, type TLSSocket } from 'node:tls'
 import { invariant } from '../../../base/invariant.js'
@@ -12,12 +12,6 @@ import { lookupAllFamilies } from './host-lookup.js'
 import { NODE_TIMERS, type PeerTimers } from './peer-timers.js'
 import { serverNameOption } from './server-name.js'
 
-/**
- * Read buffer shared by all connections; its content is consumed before the next read. It bypasses
- * Node's streams, which cost 25 function calls and an allocation per read or TLS record.
- */
-const READ_BUFFER = new Uint8Array(64 * 1024)
-
 export interface DialOptions {
   readonly dialTimeoutMs: number
   /** Source IP address of outgoing connections. Default: chosen by the OS. */
@@ -27,8 +21,8 @@ export interface DialOptions {
   readonly tlsClientOptions?: () => ConnectionOptions | undefined
   /** Makes the TLS connection. Default: Node's own `tls.connect`. */
   readonly connectTls?: ((options: ConnectionOptions) => TLSSocket) | undefined
-  /** Makes a plaintext connection; see `dial` for `onBytes`. Default: Node's own `net.connect`. */
-  readonly connectPlain?: (target: DialTarget, onBytes?: (bytes: Uint8Array) => void) => Socket
+  /** Makes a plaintext connection. Default: Node's own `net.connect`. */
+  readonly connectPlain?: (target: DialTarget) => Socket
   /** Default: NODE_TIMERS. */
   readonly timers?: PeerTimers
 }
@@ -55,18 +49,13 @@ function targetOf(url: DialUrl, { localAddress, lookup }: DialOptions): DialTarg
 
 /**
  * Opens a connection. The socket may be written to immediately; it is destroyed with an error if it
- * does not connect in time. Throws if the URL or the TLS options are unusable. `onBytes` receives
- * incoming data, which is valid only during the call; without it, the caller reads the socket.
+ * does not connect in time. Throws if the URL or the TLS options are unusable.
  */
-export function dial(
-  url: DialUrl,
-  options: DialOptions,
-  onBytes?: (bytes: Uint8Array) => void,
-): Socket {
+export function dial(url: DialUrl, options: DialOptions): Socket {
   if (url.problem !== undefined) throw new Error(url.problem)
   const target = targetOf(url, options)
-  const { connectPlain = dialPlain, timers = NODE_TIMERS } = options
-  const socket = isTls(url) ? dialTls(url, target, options, onBytes) : connectPlain(target, onBytes)
+  const { connectPlain = connect, timers = NODE_TIMERS } = options
+  const socket = isTls(url) ? dialTls(url, target, options) : connectPlain(target)
   // A request listens for errors only until it has its response, but a reset may come later.
   socket.on('error', () => undefined)
   socket.setNoDelay(true)
@@ -79,30 +68,10 @@ export function dial(
   return socket
 }
 
-function dialPlain(target: DialTarget, onBytes?: (bytes: Uint8Array) => void): Socket {
-  return connect({ ...target, ...sharedReads(onBytes) })
-}
-
-/** The socket option that reads into the shared buffer. */
-function sharedReads(onBytes: ((bytes: Uint8Array) => void) | undefined): { onread?: OnReadOpts } {
-  if (onBytes === undefined) return {}
-  const callback = (count: number): boolean => {
-    onBytes(READ_BUFFER.subarray(0, count))
-    return true
-  }
-  return { onread: { buffer: READ_BUFFER, callback } }
-}
-
-function dialTls(
-  url: DialUrl,
-  target: DialTarget,
-  options: DialOptions,
-  onBytes?: (bytes: Uint8Array) => void,
-): Socket {
+function dialTls(url: DialUrl, target: DialTarget, options: DialOptions): Socket {
   const name = url.hostname.replace(/^\[|\]$/g, '')
   return (options.connectTls ?? connectTls)({
     ...target,
-    ...sharedReads(onBytes),
     ALPNProtocols: ['http/1.1'],
     ...(isUnix(url) ? {} : serverNameOption(name)),
     // Spread last, because these options may override the server name.

@@ -1,4 +1,4 @@
-import type { Socket } from 'node:net'
+import type { ClientRequest, IncomingMessage } from 'node:http'
 import { failureText } from '../../../base/failure-text.js'
 import { failpoint } from '../../../base/fault-injection/failpoints.js'
 import { idToHex, type MemberId } from '../../../base/ids.js'
@@ -13,8 +13,9 @@ import type { UrlPicker } from '../context/url-picker.js'
 import { AppendFrameDecoder } from '../frames/append-frames.js'
 import type { FrameDecoder, FrameSink } from '../frames/frame-decoder.js'
 import { MessageFrameDecoder } from '../frames/message-frames.js'
-import { dial, networkErrorText } from '../http/dial.js'
+import { networkErrorText } from '../http/dial.js'
 import type { DialUrl } from '../http/dial-url.js'
+import { openPeerRequest } from '../http/peer-request.js'
 import {
   CLUSTER_ID_MISMATCH,
   INCOMPATIBLE_VERSION,
@@ -23,7 +24,6 @@ import {
 } from '../protocol/compatibility.js'
 import { admit } from '../protocol/message-gate.js'
 import { peerHeaders } from '../protocol/peer-headers.js'
-import { ResponseParser, type ResponseSink } from './response-parser.js'
 import { STREAM_NAMES, STREAM_PATHS, type StreamKind } from './stream-kind.js'
 
 interface StreamReaderOptions {
@@ -97,12 +97,11 @@ export class StreamReader {
 }
 
 /** One dial and its stream. Calls `onEnded` once when it ends, unless `abort` ended it. */
-class StreamAttempt implements FrameSink, ResponseSink {
+class StreamAttempt implements FrameSink {
   readonly #options: StreamReaderOptions
   readonly #onEnded: () => void
   readonly #url: DialUrl
-  readonly #parser: ResponseParser
-  #socket: Socket | undefined
+  #request: ClientRequest | undefined
   #decoder: FrameDecoder | undefined
   #rejection: { readonly status: number; readonly clusterId: string; body: string } | undefined
   #hasEnded = false
@@ -117,7 +116,6 @@ class StreamAttempt implements FrameSink, ResponseSink {
     this.#options = options
     this.#onEnded = onEnded
     this.#url = options.picker.pick()
-    this.#parser = new ResponseParser(this)
     // Deferred, so that the caller has this object before anything can fail.
     queueMicrotask(() => {
       if (!this.#hasEnded) this.#start()
@@ -134,59 +132,57 @@ class StreamAttempt implements FrameSink, ResponseSink {
     if (this.#decoder !== undefined) this.#options.status.onStreamClosed()
     this.#decoder?.stop()
     this.#decoder = undefined
-    this.#socket?.destroy()
+    this.#request?.destroy()
   }
 
   #start(): void {
-    const { context, kind } = this.#options
+    const { context, kind, peerId } = this.#options
+    const path = `${STREAM_PATHS[kind]}/${context.idText}`
     context.log.debug('dial stream reader', {
       from: context.idText,
-      to: idToHex(this.#options.peerId),
-      address: `${this.#url.protocol}//${this.#url.host}${STREAM_PATHS[kind]}/${context.idText}`,
+      to: idToHex(peerId),
+      address: `${this.#url.protocol}//${this.#url.host}${path}`,
     })
-    let socket: Socket
+    const headers = { ...peerHeaders(context), 'X-Raft-To': idToHex(peerId) }
+    let request: ClientRequest
     try {
-      socket = dial(this.#url, context, this.#onData)
+      request = openPeerRequest(this.#url, { method: 'GET', path, headers, agent: context })
     } catch (error) {
       this.#fail(failureText(error))
       return
     }
-    this.#socket = socket
-    this.#stopIdleChecks = context.idleChecks.add(() => this.#checkIdle(socket))
-    let failure = 'EOF'
-    socket.on('error', (error: NodeJS.ErrnoException) => {
-      failure = networkErrorText(error)
+    this.#request = request
+    this.#stopIdleChecks = context.idleChecks.add(() => this.#checkIdle(request))
+    request.on('response', (response) => this.#onResponse(response))
+    request.on('error', (error: NodeJS.ErrnoException) => {
       this.#isRefused = error.code === 'ECONNREFUSED'
       if (this.#isRefused && !this.#hasEnded) this.#options.status.onDialRefused()
+      this.#onClosed(error.message === 'socket hang up' ? 'EOF' : networkErrorText(error))
     })
-    socket.on('close', () => {
-      // A rejection that ended the attempt has been logged already.
-      if (this.#hasEnded) return
-      this.#fail(this.#rejection === undefined ? failure : this.#rejectionText())
-    })
-    socket.write(this.#requestText())
+    request.on('close', () => this.#onClosed('EOF'))
+    // Node.js would send `Connection: close`, which etcd does not.
+    request.removeHeader('Connection')
+    request.end()
   }
 
   /** Replaces the socket's own timeout, which would be reset for every message. */
-  #checkIdle(socket: Socket): void {
-    if (socket.connecting) return
+  #checkIdle(request: ClientRequest): void {
+    if (request.socket?.connecting === true) return
     this.#idleCheckCount++
-    if (this.#idleCheckCount > IDLE_CHECKS) socket.destroy(new Error('i/o timeout'))
+    if (this.#idleCheckCount > IDLE_CHECKS) request.destroy(new Error('i/o timeout'))
   }
 
-  #requestText(): string {
-    const { context, kind, peerId } = this.#options
-    const headers = { ...peerHeaders(context), 'X-Raft-To': idToHex(peerId) }
-    const lines = Object.entries(headers).map(([name, value]) => `${name}: ${value}\r\n`)
-    const path = `${STREAM_PATHS[kind]}/${context.idText}`
-    return `GET ${path} HTTP/1.1\r\nHost: ${this.#url.host}\r\n${lines.join('')}\r\n`
+  #onClosed(reason: string): void {
+    // A rejection that ended the attempt has been logged already.
+    if (this.#hasEnded) return
+    this.#fail(this.#rejection === undefined ? reason : this.#rejectionText())
   }
 
-  readonly #onData = (bytes: Uint8Array): void => {
+  readonly #onData = (bytes: Buffer): void => {
     this.#idleCheckCount = 0
     if (this.#hasEnded) return
     try {
-      this.#parser.feed(bytes)
+      this.#onBody(bytes)
     } catch (error) {
       this.#fail(failureText(error))
     }
@@ -197,7 +193,13 @@ class StreamAttempt implements FrameSink, ResponseSink {
     this.#heartbeatBytes = 0
   }
 
-  onHeaders(status: number, headers: ReadonlyMap<string, string>): void {
+  #onResponse(response: IncomingMessage): void {
+    if (this.#hasEnded) return
+    this.#idleCheckCount = 0
+    response.on('data', this.#onData)
+    const status = response.statusCode ?? 0
+    const fields = Object.entries(response.headers)
+    const headers = new Map(fields.map(([name, value]) => [name, String(value)]))
     if (!supportsStreams(headers.get('x-server-version'))) {
       this.#options.picker.unreachable(this.#url)
       this.#end()
@@ -221,18 +223,14 @@ class StreamAttempt implements FrameSink, ResponseSink {
     context.log.info('established TCP streaming connection with remote peer', this.#fields())
   }
 
-  onBody(bytes: Uint8Array): void {
+  #onBody(bytes: Buffer): void {
     if (this.#decoder !== undefined) {
       this.#decoder.feed(bytes)
       return
     }
     const rejection = this.#rejection
     if (rejection === undefined || rejection.body.length >= ERROR_BODY_BYTES_MAX) return
-    rejection.body += Buffer.from(bytes).toString('latin1', 0, ERROR_BODY_BYTES_MAX)
-  }
-
-  onEnd(): void {
-    this.#fail(this.#rejection === undefined ? 'EOF' : this.#rejectionText())
+    rejection.body += bytes.toString('latin1', 0, ERROR_BODY_BYTES_MAX)
   }
 
   onFrame(message: Message | undefined, size: number): void {
