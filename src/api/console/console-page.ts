@@ -60,13 +60,6 @@ interface PageFile {
   readonly gzipped: Uint8Array
 }
 
-/** One request, its response, and the headers of every response. */
-interface Exchange {
-  readonly request: IncomingMessage
-  readonly response: ServerResponse
-  readonly headers: HeaderList
-}
-
 export class ConsolePage {
   readonly #directory: string | undefined
   /** Cached on first request, so a package update takes effect after a restart. */
@@ -77,23 +70,23 @@ export class ConsolePage {
   }
 
   /** Serves the request for `name`, the part of the URL after `/console/`. */
-  handle(name: string, { request, response, headers }: Exchange): void {
+  handle(name: string, request: IncomingMessage, response: ServerResponse): void {
     const file = this.#file(name === '' ? INDEX_FILE : name)
     if (file === undefined) {
-      sendTextResponse(response, 404, headers, '404 page not found')
+      sendTextResponse(response, 404, [], '404 page not found')
       return
     }
     if (request.method !== 'GET' && request.method !== 'HEAD') {
-      sendMethodNotAllowed(response, headers, 'GET, HEAD')
+      sendMethodNotAllowed(response, [], 'GET, HEAD')
       return
     }
-    const all = [...headers, ...file.headers]
+    const { headers } = file
     const { 'if-none-match': known = '', 'accept-encoding': encodings = '' } = request.headers
     if (known.includes(file.etag)) {
-      sendEmptyResponse(response, 304, all)
+      sendEmptyResponse(response, 304, headers)
     } else if (/\bgzip\b/.test(String(encodings))) {
-      sendResponse(response, 200, [...all, 'Content-Encoding', 'gzip'], file.gzipped)
-    } else sendResponse(response, 200, all, file.bytes)
+      sendResponse(response, 200, [...headers, 'Content-Encoding', 'gzip'], file.gzipped)
+    } else sendResponse(response, 200, headers, file.bytes)
   }
 
   #file(name: string): PageFile | undefined {

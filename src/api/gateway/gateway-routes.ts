@@ -1,6 +1,6 @@
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify'
 import { parseTarget } from '../../net/http1/request/go-path.js'
-import { headersOf, sendRedirect } from '../../net/http1/response/fastify-reply.js'
+import { sendRedirect } from '../../net/http1/response/fastify-reply.js'
 import { redirectTo, redirectToClean } from '../../net/http1/response/redirect.js'
 import type { Gateway } from './json-gateway.js'
 
@@ -11,11 +11,10 @@ export function registerGatewayRoutes(app: FastifyInstance, gateway: Gateway): v
     if (target === undefined || redirectToClean(request.method, target) !== undefined) {
       return reply.callNotFound()
     }
-    const headers = headersOf(reply)
     // The router's parameter is cut off at a `#` or `;`.
     const path = target.path.slice(target.path.indexOf('/', 1) + 1)
     reply.hijack()
-    gateway.handle(path, { request: request.raw, response: reply.raw, headers })
+    gateway.handle(path, { request: request.raw, response: reply.raw, headers: [] })
     return undefined
   }
   app.all('/v3/*', serve)

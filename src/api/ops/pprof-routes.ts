@@ -4,7 +4,6 @@ import type { IncomingMessage, ServerResponse } from 'node:http'
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify'
 import { failureText } from '../../base/failure-text.js'
 import { redactArguments } from '../../base/format/redact-arguments.js'
-import { headersOf } from '../../net/http1/response/fastify-reply.js'
 import {
   type HeaderList,
   sendResponse,
@@ -47,21 +46,20 @@ export function startProfiling(): void {
   profiler ??= ProcessProfiler.start()
 }
 
-function profileHeaders(headers: HeaderList, name: string): HeaderList {
+function profileHeaders(name: string): HeaderList {
   const disposition = ['Content-Disposition', `attachment; filename="${name}"`]
-  return [...headers, 'Content-Type', 'application/octet-stream', ...disposition]
+  return ['Content-Type', 'application/octet-stream', ...disposition]
 }
 
 /** Registers the endpoints with fastify. */
 export function registerProfileRoutes(app: FastifyInstance): void {
   startProfiling()
   const serve = async (request: FastifyRequest, reply: FastifyReply): Promise<void> => {
-    const headers = headersOf(reply)
     reply.hijack()
     try {
-      await serveProfile(request.raw, reply.raw, headers)
+      await serveProfile(request.raw, reply.raw)
     } catch (error) {
-      sendTextResponse(reply.raw, 500, headers, failureText(error))
+      sendTextResponse(reply.raw, 500, [], failureText(error))
     }
   }
   app.get(PREFIX, serve)
@@ -72,7 +70,6 @@ export function registerProfileRoutes(app: FastifyInstance): void {
 export async function serveProfile(
   request: IncomingMessage,
   response: ServerResponse,
-  headers: HeaderList = [],
 ): Promise<void> {
   const url = new URL(request.url ?? '/', 'http://unused')
   const name = url.pathname.slice(PREFIX.length + 1)
@@ -81,18 +78,18 @@ export async function serveProfile(
   if (source === undefined) return
   switch (name) {
     case '':
-      sendResponse(response, 200, [...headers, 'Content-Type', 'text/html; charset=utf-8'], INDEX)
+      sendResponse(response, 200, ['Content-Type', 'text/html; charset=utf-8'], INDEX)
       return
     case 'cmdline':
       sendResponse(
         response,
         200,
-        [...headers, 'Content-Type', TEXT_TYPE],
+        ['Content-Type', TEXT_TYPE],
         redactArguments(process.argv).join('\0'),
       )
       return
     case 'heap':
-      sendResponse(response, 200, profileHeaders(headers, name), heapProfile(await source.heap()))
+      sendResponse(response, 200, profileHeaders(name), heapProfile(await source.heap()))
       return
     case 'profile': {
       const requested = Number(url.searchParams.get('seconds'))
@@ -101,14 +98,14 @@ export async function serveProfile(
       response.once('close', () => hangUp.abort())
       const profile = await source.cpu(seconds * 1000, hangUp.signal)
       if (profile !== undefined) {
-        sendResponse(response, 200, profileHeaders(headers, name), cpuProfile(profile))
+        sendResponse(response, 200, profileHeaders(name), cpuProfile(profile))
         return
       }
       const text = 'Could not enable CPU profiling: cpu profiling already in use'
-      sendTextResponse(response, 500, headers, text)
+      sendTextResponse(response, 500, [], text)
       return
     }
     default:
-      sendTextResponse(response, 404, headers, `${name}: ${MISSING[name] ?? 'Unknown profile'}`)
+      sendTextResponse(response, 404, [], `${name}: ${MISSING[name] ?? 'Unknown profile'}`)
   }
 }

@@ -4,7 +4,6 @@ import type { ServerConfig, TlsConfig } from '../../config/server-config.js'
 import { urlTexts } from '../../config/urls/server-url.js'
 import { parseMembers } from '../../core/membership/cluster-member.js'
 import { makeDurableDirectory } from '../../member/compose/durable-directory.js'
-import { originRulesOf } from '../../net/http1/page-origin.js'
 import { fetchMembers } from '../../net/peer/calls/cluster-discovery.js'
 import type { DialOptions } from '../../net/peer/http/dial.js'
 import { lookupPeer } from '../../platform/dns/resolve-host.js'
@@ -16,6 +15,7 @@ import type { Log } from '../../ports/log.js'
 import { ClusterFile } from '../../proxy/v2/cluster-file.js'
 import { V2Proxy } from '../../proxy/v2/v2-proxy.js'
 import { findCluster } from '../../server/bootstrap/discover-cluster.js'
+import { accessRulesOf } from '../../server/client-port/access-rules.js'
 import { UrlListeners } from '../../server/listeners/url-listeners.js'
 import { identityOf } from '../../server/tls/identities.js'
 
@@ -164,7 +164,7 @@ export async function startV2Proxy(start: V2ProxyStart): Promise<RunningV2Proxy>
     findUrls: () => list.clientUrls(),
     // Without a client certificate, the peer certificate is used for both.
     dial: dialOptions(config, isClientTlsEmpty ? peerTls : clientTls, clientTls.isAuto),
-    ...originRulesOf(config),
+    ...accessRulesOf(config),
     entropy: systemEntropy,
     log,
   })

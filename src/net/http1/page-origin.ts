@@ -3,7 +3,6 @@
  * to the requests of any page, and applies CORS neither to WebSockets nor to sending a simple POST.
  */
 import type { IncomingMessage } from 'node:http'
-import { isEncrypted } from './access-control.js'
 
 /**
  * - `trusted`: no page, a page of this server, or one whose origin `--cors` names. It may use the
@@ -12,10 +11,6 @@ import { isEncrypted } from './access-control.js'
  * - `foreign`: not allowed by `--cors`.
  */
 type PageOrigin = 'trusted' | 'public' | 'foreign'
-
-/** The body of the 403 response to a page that is not trusted enough. */
-export const ORIGIN_REJECTED =
-  'cross-origin request rejected: add the origin of this web page to --cors'
 
 /** Classifies a request by its `Origin` header. */
 export function pageOriginOf(
@@ -33,24 +28,3 @@ export function pageOriginOf(
   if (isSameOrigin || (origin !== '*' && corsOrigins.includes(origin))) return 'trusted'
   return corsOrigins.length === 0 || corsOrigins.includes('*') ? 'public' : 'foreign'
 }
-
-export interface OriginRules {
-  readonly corsOrigins: readonly string[]
-  /** Whether every TLS connection has presented a client certificate. */
-  readonly requiresCertificates: boolean
-}
-
-/** The rules of the client port. As in etcd, a trusted CA file alone requires certificates. */
-export const originRulesOf = (config: {
-  readonly corsOrigins: readonly string[]
-  readonly clientTls: Readonly<{ certAuth: boolean; trustedCaFile: string }>
-}): OriginRules => ({
-  corsOrigins: config.corsOrigins,
-  requiresCertificates: config.clientTls.certAuth || config.clientTls.trustedCaFile !== '',
-})
-
-/** Whether a page that is not trusted would act with the browser's client certificate. */
-export const borrowsCertificate = (request: IncomingMessage, rules: OriginRules): boolean =>
-  rules.requiresCertificates &&
-  isEncrypted(request) &&
-  pageOriginOf(request, rules.corsOrigins) !== 'trusted'

@@ -13,6 +13,7 @@ import {
   beginResponse,
   type HeaderList,
   sendMessageResponse,
+  setHeaders,
 } from '../../net/http1/response/send.js'
 import { type DialOptions, networkErrorText, PeerAgent } from '../../net/peer/http/dial.js'
 import type { DialUrl } from '../../net/peer/http/dial-url.js'
@@ -267,8 +268,7 @@ function relayResponse(
   response: ServerResponse,
   { access, onBreak }: Readonly<{ access: HeaderList; onBreak: () => void }>,
 ): void {
-  for (let at = 0; at + 1 < access.length; at += 2)
-    response.setHeader(access[at] ?? '', access[at + 1] ?? '')
+  setHeaders(response, access)
   for (const [name, value] of headersOf(upstream)) {
     const known = name.toLowerCase()
     if (CONNECTION_HEADERS.has(known) || (access.length > 0 && ACCESS_CONTROL.test(known))) continue

@@ -1,8 +1,7 @@
 import type { IncomingMessage, Server, ServerResponse } from 'node:http'
 import type { Socket } from 'node:net'
 import { failureText } from '../../base/failure-text.js'
-import { createHttpAccess, type HttpAccess } from '../../base/net/http-access.js'
-import { borrowsCertificate, ORIGIN_REJECTED } from '../../net/http1/page-origin.js'
+import { AccessControl, type AccessRules } from '../../net/http1/access-control.js'
 import { formatTarget, parseTarget } from '../../net/http1/request/go-path.js'
 import { FORM_BYTES_MAX, readBody } from '../../net/http1/request/read-body.js'
 import { redirectToClean, sendRedirectResponse } from '../../net/http1/response/redirect.js'
@@ -25,7 +24,7 @@ import { V2ProxyMetrics } from './v2-proxy-metrics.js'
 const CONFIG_PATH = '/v2/config/local/proxy'
 const METRICS_PATH = '/metrics'
 
-export interface V2ProxyOptions {
+export interface V2ProxyOptions extends Omit<AccessRules, 'hostWhitelist'> {
   /** `readonly` rejects every method but GET. */
   readonly mode: 'on' | 'readonly'
   /** Fetches the members' client URLs; empty if no member responds. Must not reject. */
@@ -36,10 +35,6 @@ export interface V2ProxyOptions {
   readonly readTimeoutMs: number
   /** How the members' client listeners are dialled. */
   readonly dial: DialOptions
-  /** Origins that browsers may call from; ['*'] = all. */
-  readonly corsOrigins: readonly string[]
-  /** Whether TLS clients must present a certificate. Default false. */
-  readonly requiresCertificates?: boolean
   readonly entropy: Entropy
   readonly log: Log
 }
@@ -54,7 +49,7 @@ export class V2Proxy {
   readonly #director: EndpointDirector
   readonly #forwarder: V2Forwarder
   readonly #metrics = new V2ProxyMetrics()
-  readonly #access: HttpAccess
+  readonly #access: AccessControl
 
   constructor(options: V2ProxyOptions) {
     this.#options = options
@@ -65,8 +60,7 @@ export class V2Proxy {
       metrics: this.#metrics,
     })
     // The proxy does not check the Host header; the member that gets the request may.
-    const { corsOrigins } = options
-    this.#access = createHttpAccess({ corsOrigins, hostWhitelist: [], isSecure: true })
+    this.#access = new AccessControl({ ...options, hostWhitelist: [] })
     this.server = createSerialServer({}, (request, response) => this.#handle(request, response))
   }
 
@@ -86,11 +80,8 @@ export class V2Proxy {
   }
 
   #handle(request: IncomingMessage, response: ServerResponse): void {
-    const { corsOrigins, requiresCertificates = false } = this.#options
-    if (borrowsCertificate(request, { corsOrigins, requiresCertificates })) {
-      sendResponse(response, 403, ['Content-Type', TEXT_TYPE], `${ORIGIN_REJECTED}\n`)
-      return
-    }
+    const access = this.#access.check(request, response)
+    if (access === undefined) return
     const { url = '/' } = request
     const isServer = url === '*'
     const target = isServer && request.method !== 'OPTIONS' ? undefined : parseTarget(url)
@@ -117,7 +108,6 @@ export class V2Proxy {
       sendResponse(response, 501, [], '')
       return
     }
-    const access = this.#access(request.headers.host, request.headers.origin) ?? []
     if (request.method === 'OPTIONS') sendResponse(response, 200, access, '')
     else if (path === CONFIG_PATH) this.#serveConfig(request, response, access)
     else this.#forward(request, response, { path: formatTarget(target), access })

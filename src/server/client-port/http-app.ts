@@ -2,47 +2,46 @@ import type { IncomingMessage, ServerResponse } from 'node:http'
 import { type FastifyInstance, fastify } from 'fastify'
 import { type OpsSource, registerHealthRoutes } from '../../api/ops/ops-routes.js'
 import type { MemoryBudget } from '../../base/scheduling/memory-budget.js'
-import { registerAccessControl } from '../../net/http1/access-control.js'
 import { createGoHttpServer, handleClientError } from '../../net/http1/go-http-server.js'
 import { NO_SCHEMAS } from '../../net/http1/no-schemas.js'
 import { sendRedirect, sendText } from '../../net/http1/response/fastify-reply.js'
 import type { OpenResponses } from '../../net/http1/response/open-responses.js'
 import { redirectOfUrl } from '../../net/http1/response/redirect.js'
-import type { Log } from '../../ports/log.js'
+import { type HeaderList, setHeaders } from '../../net/http1/response/send.js'
 
 interface HttpAppOptions {
   readonly source: OpsSource
-  /**
-   * The CORS and host rules. Undefined allows everyone and adds no headers, as on etcd's metrics
-   * port.
-   */
-  readonly access:
-    | Readonly<{ corsOrigins: readonly string[]; hostWhitelist: readonly string[] }>
-    | undefined
+  /** The access step. Returns the headers of the response, or undefined if it has responded. */
+  readonly admit: (request: IncomingMessage, response: ServerResponse) => HeaderList | undefined
   readonly addRoutes: (app: FastifyInstance) => void
   /** Takes over the connection if the request asks for another protocol. */
-  readonly maybeUpgrade?: HttpAppOptions['maybeHandleFirst'] | undefined
+  readonly maybeUpgrade?: ((request: IncomingMessage) => boolean) | undefined
   /** Handles a request before the router does. Returns false if it did not handle it. */
-  readonly maybeHandleFirst?: (request: IncomingMessage, response: ServerResponse) => boolean
+  readonly maybeHandleFirst?: (
+    request: IncomingMessage,
+    response: ServerResponse,
+    headers: HeaderList,
+  ) => boolean
   /** Tracks the responses in flight. */
   readonly openAnswers: OpenResponses
   /** Default: unlimited. */
   readonly budget?: MemoryBudget
-  readonly log: Log
 }
 
 /** Creates the HTTP application of a port. It does not listen: connections are handed to it. */
 export async function createHttpApp(options: HttpAppOptions): Promise<FastifyInstance> {
-  const { source, access, addRoutes, maybeHandleFirst, openAnswers, log } = options
+  const { source, admit, addRoutes, maybeUpgrade, maybeHandleFirst, openAnswers } = options
   const app = fastify({
     ...NO_SCHEMAS,
     logger: false,
     exposeHeadRoutes: false,
     serverFactory: (handle) =>
       createGoHttpServer((request, response) => {
-        if (options.maybeUpgrade?.(request, response) === true) return
+        const headers = admit(request, response)
+        if (headers !== undefined && maybeUpgrade?.(request) === true) return
         openAnswers.addResponse(response)
-        if (maybeHandleFirst?.(request, response) === true) return
+        if (headers === undefined || maybeHandleFirst?.(request, response, headers) === true) return
+        setHeaders(response, headers)
         // The router rejects content types that it cannot parse, and no route needs this header.
         delete request.headers['content-type']
         handle(request, response)
@@ -52,13 +51,6 @@ export async function createHttpApp(options: HttpAppOptions): Promise<FastifyIns
   // No route has fastify parse a body, so none is rejected for its type or size.
   app.removeAllContentTypeParsers()
   app.addContentTypeParser('*', (_request, _body, done) => done(null))
-  if (access !== undefined) {
-    registerAccessControl(app, {
-      ...access,
-      onRejectedHost: (host) =>
-        log.warn('rejecting HTTP request to prevent DNS rebinding attacks', { host }),
-    })
-  }
   app.setNotFoundHandler((request, reply) => {
     const redirect = redirectOfUrl(request.method, request.url)
     if (redirect !== undefined) {

@@ -9,24 +9,17 @@ import { registerFrontPage } from '../../api/ops/front-page.js'
 import { type OpsSource, registerInfoRoutes } from '../../api/ops/ops-routes.js'
 import { registerProfileRoutes } from '../../api/ops/pprof-routes.js'
 import type { V2Handler } from '../../api/v2/handler.js'
-import { registerV2Routes } from '../../api/v2/routes.js'
-import { createHttpAccess } from '../../base/net/http-access.js'
 import type { MemoryBudget } from '../../base/scheduling/memory-budget.js'
 import type { ServerConfig } from '../../config/server-config.js'
-import { isEncrypted, requestedHost } from '../../net/http1/access-control.js'
+import type { AccessControl } from '../../net/http1/access-control.js'
 import { createFastPath } from '../../net/http1/fast-path/connection.js'
-import { borrowsCertificate, ORIGIN_REJECTED, originRulesOf } from '../../net/http1/page-origin.js'
 import type { OpenResponses } from '../../net/http1/response/open-responses.js'
-import { sendTextResponse } from '../../net/http1/response/send.js'
-import type { Log } from '../../ports/log.js'
 import { createHttpApp } from './http-app.js'
 import { webSocketUpgrader } from './websocket-upgrade.js'
 
 export interface ClientHttpOptions {
-  readonly config: Pick<
-    ServerConfig,
-    'clientTls' | 'corsOrigins' | 'hostWhitelist' | 'enableConsole' | 'enablePprof'
-  >
+  readonly config: Pick<ServerConfig, 'enableConsole' | 'enablePprof'>
+  readonly access: AccessControl
   readonly source: OpsSource
   /** Undefined if the v2 API is disabled. */
   readonly v2: V2Handler | undefined
@@ -34,7 +27,6 @@ export interface ClientHttpOptions {
   readonly gateway: Gateway | undefined
   readonly openAnswers: OpenResponses
   readonly budget: MemoryBudget
-  readonly log: Log
 }
 
 export interface ClientHttp {
@@ -44,27 +36,22 @@ export interface ClientHttp {
 }
 
 /**
- * Creates everything that clients reach over HTTP/1. A request goes to the first of these that
- * accepts it:
+ * Creates everything that clients reach over HTTP/1. A request that passes the access step goes to
+ * the first of these that accepts it:
  * 1. the fast path, for simple v2 key requests and short gateway calls;
  * 2. the WebSocket upgrade, for gateway streams;
  * 3. the other v2 requests, ahead of the router, which would reject some of them;
  * 4. the routes: front page, health, version, metrics, profiles, the gateway and the console.
  */
 export async function createClientHttp(options: ClientHttpOptions): Promise<ClientHttp> {
-  const { config, source, v2, gateway, openAnswers, budget, log } = options
-  const rules = { corsOrigins: config.corsOrigins, hostWhitelist: config.hostWhitelist }
-  const plainAccess = createHttpAccess({ ...rules, isSecure: false })
-  const secureAccess = createHttpAccess({ ...rules, isSecure: true })
-  const originRules = originRulesOf(config)
+  const { config, source, v2, gateway, openAnswers, budget, access } = options
   const serve = (socket: Duplex, rest?: Buffer): void =>
     void app.server.emit('connection', socket, rest)
   const app = await createHttpApp({
     source,
-    access: rules,
+    admit: (request, response) => access.admit(request, response),
     openAnswers,
     budget,
-    log,
     addRoutes: (instance) => {
       registerFrontPage(instance, source, {
         hasGateway: gateway !== undefined,
@@ -75,41 +62,18 @@ export async function createClientHttp(options: ClientHttpOptions): Promise<Clie
       if (config.enablePprof) registerProfileRoutes(instance)
       if (gateway !== undefined) registerGatewayRoutes(instance, gateway)
       if (config.enableConsole) registerConsoleRoutes(instance, new ConsolePage())
-      if (v2 !== undefined) registerV2Routes(instance, v2)
     },
     maybeUpgrade:
       gateway &&
-      webSocketUpgrader({
-        serve,
-        openAnswers,
-        messageBytesMax: gateway.bodyBytesMax,
-        originRules,
-        accessOf: (request) => {
-          const access = isEncrypted(request) ? secureAccess : plainAccess
-          return access(requestedHost(request), request.headers.origin)
-        },
-      }),
-    maybeHandleFirst: (request, response) => {
-      if (borrowsCertificate(request, originRules)) {
-        sendTextResponse(response, 403, [], ORIGIN_REJECTED)
-        return true
-      }
-      const access = isEncrypted(request) ? secureAccess : plainAccess
-      return v2?.maybeHandleFirst(request, response, access) === true
-    },
+      webSocketUpgrader({ serve, openAnswers, messageBytesMax: gateway.bodyBytesMax, access }),
+    maybeHandleFirst: (request, response, headers) =>
+      v2?.maybeHandle(request, response, headers) === true,
   })
   const calls = gateway?.fastPathRoutes
   if (v2 === undefined && calls === undefined) return { app, http1: serve }
   const shared = { keys: v2?.keys, calls, budget, openAnswers, fallback: serve }
-  const plainLane = createFastPath({ ...shared, access: plainAccess })
-  const secureLane = createFastPath({
-    ...shared,
-    // The fast path does not check origins, so it passes these requests on.
-    access: (host, origin) =>
-      origin !== undefined && originRules.requiresCertificates
-        ? undefined
-        : secureAccess(host, origin),
-  })
+  const plainLane = createFastPath({ ...shared, access: access.forFastPath(false) })
+  const secureLane = createFastPath({ ...shared, access: access.forFastPath(true) })
   const http1 = (socket: Socket): void =>
     'encrypted' in socket ? secureLane(socket) : plainLane(socket)
   return { app, http1 }

@@ -49,10 +49,10 @@ export class MetricsPort {
 
   /** Starts serving at the first call. */
   async serve(identity: TlsIdentity | undefined): Promise<void> {
-    const { config, log, source } = this.#options
+    const { config, source } = this.#options
     if (config.listenMetricsUrls.length === 0 || this.#app !== undefined) return
-    const none = { access: undefined, addRoutes: () => undefined }
-    const app = await createHttpApp({ source, log, openAnswers: this.#openAnswers, ...none })
+    const none = { admit: () => [], addRoutes: () => undefined }
+    const app = await createHttpApp({ source, openAnswers: this.#openAnswers, ...none })
     this.#app = app
     const targets = { http1: (socket: Socket): void => void app.server.emit('connection', socket) }
     this.#listeners.serve({ plain: targets, secure: identity && { identity, targets } })

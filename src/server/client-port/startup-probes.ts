@@ -1,9 +1,8 @@
 import type { Socket } from 'node:net'
 import type { FastifyInstance } from 'fastify'
 import type { OpsSource } from '../../api/ops/ops-routes.js'
-import type { ServerConfig } from '../../config/server-config.js'
+import type { AccessControl } from '../../net/http1/access-control.js'
 import { OpenResponses } from '../../net/http1/response/open-responses.js'
-import type { Log } from '../../ports/log.js'
 import { createHttpApp } from './http-app.js'
 
 /**
@@ -12,21 +11,18 @@ import { createHttpApp } from './http-app.js'
  */
 export function startupProbeHandler(
   source: OpsSource,
-  { corsOrigins, hostWhitelist }: Pick<ServerConfig, 'corsOrigins' | 'hostWhitelist'>,
-  log: Log,
+  access: AccessControl,
 ): (socket: Socket) => void {
   let app: Promise<FastifyInstance> | undefined
   return (socket) => {
     app ??= createHttpApp({
       source,
-      log,
-      access: { corsOrigins, hostWhitelist },
       openAnswers: new OpenResponses(),
       addRoutes: () => undefined,
-      maybeHandleFirst: (_request, response) => {
+      admit: (request, response) => {
         // The next request may need the whole API.
         response.shouldKeepAlive = false
-        return false
+        return access.admit(request, response)
       },
     })
     void app.then(({ server }) => {

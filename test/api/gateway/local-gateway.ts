@@ -4,15 +4,13 @@
  */
 import { once } from 'node:events'
 import { type AddressInfo, createServer } from 'node:net'
-import { fastify } from 'fastify'
 import { registerGatewayRoutes } from '../../../src/api/gateway/gateway-routes.js'
 import { Gateway, type GatewayOptions } from '../../../src/api/gateway/json-gateway.js'
 import type { ResponseMemoryBudget } from '../../../src/api/v3/kv/response-memory-budget.js'
 import type { FullDiskGate } from '../../../src/api/v3/redirect/full-disk-gate.js'
-import { createHttpAccess } from '../../../src/base/net/http-access.js'
-import { registerAccessControl } from '../../../src/net/http1/access-control.js'
+import { AccessControl } from '../../../src/net/http1/access-control.js'
 import { createFastPath } from '../../../src/net/http1/fast-path/connection.js'
-import { createGoHttpServer } from '../../../src/net/http1/go-http-server.js'
+import { guardedApp } from '../../net/http1/guarded-app.js'
 import { type LocalMember, startLocalMember } from '../v3/local-member.js'
 
 const RULES = { corsOrigins: ['http://a.example'], hostWhitelist: ['localhost'] }
@@ -33,17 +31,17 @@ export async function startLocalGateway(
   const local = await startLocalMember({}, answers, gate)
   const { channel, methods } = local
   const gateway = new Gateway({ methods, channel, receiveBytesMax: 2 ** 20, ...options })
-  const app = fastify({ serverFactory: createGoHttpServer, forceCloseConnections: true })
+  const access = new AccessControl(RULES)
+  const app = guardedApp(access)
   app.removeAllContentTypeParsers()
   app.addContentTypeParser('*', (_request, _body, done) => done(null))
-  registerAccessControl(app, { ...RULES, onRejectedHost: () => undefined })
   registerGatewayRoutes(app, gateway)
   await app.ready()
   let toNode = 0
   const fastPath = createFastPath({
     keys: undefined,
     calls: gateway.fastPathRoutes,
-    access: createHttpAccess({ ...RULES, isSecure: false }),
+    access: access.forFastPath(false),
     fallback: (socket, rest) => {
       toNode++
       app.server.emit('connection', socket, rest)

@@ -1,18 +1,31 @@
-import { createServer as createSocketServer, type Server } from 'node:net'
+import { once } from 'node:events'
+import type { RequestListener } from 'node:http'
+import {
+  type AddressInfo,
+  createServer as createSocketServer,
+  type ListenOptions,
+  type Server,
+} from 'node:net'
 import type { Duplex } from 'node:stream'
-import { type FastifyInstance, fastify } from 'fastify'
+import { type InjectOptions, inject, type Response } from 'light-my-request'
 import { V2Handler, type V2HandlerOptions } from '../../../src/api/v2/handler.js'
-import { registerV2Routes } from '../../../src/api/v2/routes.js'
-import { createHttpAccess } from '../../../src/base/net/http-access.js'
-import { registerAccessControl } from '../../../src/net/http1/access-control.js'
+import { AccessControl } from '../../../src/net/http1/access-control.js'
 import { createFastPath } from '../../../src/net/http1/fast-path/connection.js'
-import { createGoHttpServer } from '../../../src/net/http1/go-http-server.js'
+import { createGoHttpServer, handleClientError } from '../../../src/net/http1/go-http-server.js'
+import { sendTextResponse } from '../../../src/net/http1/response/send.js'
 import { LocalSource } from './local-source.js'
 import { MemoryLog } from './memory-log.js'
 import { QuickPasswords } from './quick-passwords.js'
 
 export interface LocalServer {
-  readonly app: FastifyInstance
+  /** Node's HTTP server, which a test can also call without a socket. */
+  readonly app: {
+    readonly server: Server
+    /** Resolves with the URL. */
+    listen(options: ListenOptions): Promise<string>
+    inject(request: InjectOptions): Promise<Response>
+    close(): Promise<void>
+  }
   readonly handler: V2Handler
   readonly source: LocalSource
   readonly log: MemoryLog
@@ -28,40 +41,38 @@ export interface LocalServer {
 export async function createLocalServer(
   options: Pick<V2HandlerOptions, 'anonymousBytesMax' | 'audit' | 'memoryBudget'> = {},
 ): Promise<LocalServer> {
-  const access = createHttpAccess({ corsOrigins: [], hostWhitelist: [], isSecure: false })
+  const access = new AccessControl({ corsOrigins: ['*'], hostWhitelist: [] })
   const source = new LocalSource()
   const log = new MemoryLog()
   const passwords = new QuickPasswords()
   const handler = new V2Handler({ source, passwords, log, ...options })
-  const app = fastify({
-    logger: false,
-    forceCloseConnections: true,
-    exposeHeadRoutes: false,
-    serverFactory: (handle) =>
-      createGoHttpServer((request, response) => {
-        if (!handler.maybeHandleFirst(request, response, access)) handle(request, response)
-      }),
-  })
-  registerAccessControl(app, {
-    corsOrigins: [],
-    hostWhitelist: [],
-    onRejectedHost: () => undefined,
-  })
-  app.setNotFoundHandler((_request, reply) => {
-    reply
-      .code(404)
-      .header('X-Content-Type-Options', 'nosniff')
-      .type('text/plain; charset=utf-8')
-      .send('404 page not found\n')
-  })
-  registerV2Routes(app, handler)
-  await app.ready()
+  const listener: RequestListener = (request, response) => {
+    const headers = access.admit(request, response)
+    if (headers !== undefined && !handler.maybeHandle(request, response, headers))
+      sendTextResponse(response, 404, headers, '404 page not found')
+  }
+  const http = createGoHttpServer(listener).on('clientError', handleClientError)
+  const connections = new Set<Duplex>()
+  http.on('connection', (socket) => connections.add(socket))
+  const app = {
+    server: http,
+    listen: async (address: ListenOptions) => {
+      await once(http.listen(address), 'listening')
+      return `http://${address.host}:${(http.address() as AddressInfo).port}`
+    },
+    inject: (request: InjectOptions) => inject(listener, request),
+    close: async () => {
+      handler.close()
+      http.close()
+      for (const socket of connections) socket.destroy()
+    },
+  }
   const fallback = (socket: Duplex, rest?: Buffer): void => {
-    app.server.emit('connection', socket, rest)
+    http.emit('connection', socket, rest)
   }
   const takeSocket = createFastPath({
     keys: handler.keys,
-    access,
+    access: access.forFastPath(false),
     fallback,
   })
   const sockets = createSocketServer({ noDelay: true }, (socket) => {

@@ -1,6 +1,8 @@
 // Goal: the health, version and metrics endpoints and access control respond as in etcd. Method:
 // fastify's inject with a fake member; the texts were recorded from etcd.
 import { once } from 'node:events'
+import { type RequestOptions, request as sendRequest } from 'node:http'
+import { text } from 'node:stream/consumers'
 import { gunzipSync } from 'node:zlib'
 import fastify, { type FastifyInstance, type InjectOptions } from 'fastify'
 import { beforeEach, describe, expect, test } from 'vitest'
@@ -13,11 +15,9 @@ import {
   versionJson,
 } from '../../../src/api/ops/ops-routes.js'
 import { DaemonError, type ErrorCode } from '../../../src/base/errors.js'
-import {
-  type AccessControlOptions,
-  registerAccessControl,
-} from '../../../src/net/http1/access-control.js'
+import { AccessControl, type AccessRules } from '../../../src/net/http1/access-control.js'
 import { MemorySocket } from '../../../src/net/http2/memory-socket.js'
+import { guardedApp } from './guarded-app.js'
 
 interface Switches {
   alarms: AlarmKind[]
@@ -252,23 +252,34 @@ describe('other endpoints', () => {
 
 describe('access control', () => {
   let refused: string[]
-  function guard(options: Partial<AccessControlOptions>): void {
+  function guard(options: Partial<AccessRules>): void {
     refused = []
-    app = fastify()
-    registerAccessControl(app, {
-      corsOrigins: ['*'],
-      hostWhitelist: ['*'],
-      onRejectedHost: (host) => refused.push(host),
-      ...options,
-    })
+    const rules = { corsOrigins: ['*'], hostWhitelist: ['*'], ...options }
+    app = guardedApp(new AccessControl(rules, (host) => refused.push(host)))
     registerHealthRoutes(app, source)
   }
-  const from = (headers: Record<string, string>): InjectOptions => ({ url: '/health', headers })
+  const from = (headers: Record<string, string>): RequestOptions => ({ path: '/health', headers })
+
+  /** Goes through the server, because fastify's inject would skip the access step. */
+  async function ask(options: RequestOptions) {
+    await app.ready()
+    const { client, server } = MemorySocket.createPair({})
+    app.server.emit('connection', server)
+    const headers = { host: 'localhost', ...options.headers }
+    const sent = sendRequest({
+      ...options,
+      headers,
+      setHost: false,
+      createConnection: () => client,
+    })
+    const [response] = await once(sent.end(), 'response')
+    return { status: response.statusCode, headers: response.headers, body: await text(response) }
+  }
 
   test('allows every origin if the CORS list is empty or contains *', async () => {
     for (const corsOrigins of [[], ['*'], ['http://a', '*']]) {
       guard({ corsOrigins })
-      expect((await ask('/health')).headers).toMatchObject({
+      expect((await ask(from({}))).headers).toMatchObject({
         'access-control-allow-methods': 'POST, GET, OPTIONS, PUT, DELETE',
         'access-control-allow-origin': '*',
         'access-control-allow-headers': 'accept, content-type, authorization',
@@ -289,11 +300,11 @@ describe('access control', () => {
 
   test('responds to OPTIONS on any path with an empty 200', async () => {
     guard({})
-    expect(await ask({ method: 'OPTIONS', url: '/health' })).toMatchObject({
+    expect(await ask({ method: 'OPTIONS', path: '/health' })).toMatchObject({
       status: 200,
       body: '',
     })
-    expect(await ask({ method: 'OPTIONS', url: '/none' })).toMatchObject({ status: 200, body: '' })
+    expect(await ask({ method: 'OPTIONS', path: '/none' })).toMatchObject({ status: 200, body: '' })
   })
 
   test('rejects a plaintext request for an unlisted host', async () => {

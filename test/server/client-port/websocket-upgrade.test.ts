@@ -4,7 +4,7 @@
 import { once } from 'node:events'
 import type { AddressInfo, Server } from 'node:net'
 import { afterAll, beforeAll, expect, test } from 'vitest'
-import { createHttpAccess } from '../../../src/base/net/http-access.js'
+import { AccessControl } from '../../../src/net/http1/access-control.js'
 import { createGoHttpServer } from '../../../src/net/http1/go-http-server.js'
 import { OpenResponses } from '../../../src/net/http1/response/open-responses.js'
 import { webSocketUpgrader } from '../../../src/server/client-port/websocket-upgrade.js'
@@ -15,17 +15,15 @@ let server: Server
 let host = ''
 
 beforeAll(async () => {
-  const rules = { corsOrigins: [FRIEND, '*'], hostWhitelist: [], isSecure: false }
-  const access = createHttpAccess(rules)
+  const access = new AccessControl({ corsOrigins: [FRIEND, '*'], hostWhitelist: [] })
   const maybeUpgrade = webSocketUpgrader({
     serve: (socket) => server.emit('connection', socket),
     openAnswers: new OpenResponses(),
     messageBytesMax: 1000,
-    originRules: { corsOrigins: rules.corsOrigins, requiresCertificates: false },
-    accessOf: ({ headers }) => access(headers.host, headers.origin),
+    access,
   })
   server = createGoHttpServer((request, response) => {
-    if (maybeUpgrade(request, response)) return
+    if (access.admit(request, response) === undefined || maybeUpgrade(request)) return
     const { authorization = 'none', 'etcd-authorization': token = '' } = request.headers
     response.end(`${authorization}${String(token)}\n`)
   })

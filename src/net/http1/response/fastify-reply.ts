@@ -1,14 +1,7 @@
 /** Response helpers for endpoints that are fastify routes. */
 import type { FastifyReply } from 'fastify'
-import { canonicalName } from '../canonical-header-name.js'
 import { REDIRECT_STATUS, type Redirect } from './redirect.js'
-import { type HeaderList, TEXT_TYPE } from './send.js'
-
-/** The headers that hooks have set so far, for a handler that writes the response itself. */
-export const headersOf = (reply: FastifyReply): HeaderList =>
-  Object.entries(reply.getHeaders()).flatMap(([name, value]) =>
-    value === undefined ? [] : [canonicalName(name), String(value)],
-  )
+import { TEXT_TYPE } from './send.js'
 
 /** A text as Go's http.Error sends it. */
 export const sendText = (reply: FastifyReply, status: number, text: string): FastifyReply =>

@@ -46,6 +46,12 @@ export function writeRawResponse(
   response.end(body)
 }
 
+/** Sets headers for a response that other code will send. */
+export function setHeaders(response: ServerResponse, headers: HeaderList): void {
+  for (let at = 0; at + 1 < headers.length; at += 2)
+    response.setHeader(headers[at] ?? '', headers[at + 1] ?? '')
+}
+
 /** Sends a response without a body. */
 export function sendEmptyResponse(
   response: ServerResponse,
