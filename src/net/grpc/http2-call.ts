@@ -12,13 +12,13 @@ import {
 } from './call-failures.js'
 import type { CallConnection, CallHost } from './call-host.js'
 import {
-  beginMessage,
   concatenate,
   messageLength,
   PREFIX_BYTES,
   sendGzip,
   sendMessage,
   sendParts,
+  withPrefix,
 } from './length-prefixed-message.js'
 import { PartialMessage } from './partial-message.js'
 import { decompressRequest } from './request-compression.js'
@@ -188,10 +188,10 @@ export class Http2Call extends ServerCall implements StreamConsumer {
     this.#sendHeaders()
     const write = (parts: readonly Part[]): void => {
       // Until the message begins, every client can receive the status of a failure.
-      if (!this.#hasBegunChunks) beginMessage(this.#stream, length)
+      const chunk = this.#hasBegunChunks ? parts : withPrefix(parts, length)
       this.#hasBegunChunks = true
       // A chunked response has one of few send slots, and queues one chunk at a time.
-      this.#stream.sendParts(parts, true)
+      this.#stream.sendParts(chunk, true)
     }
     this.streamChunks(chunks, write, () => this.host.observer?.sent(this.method, length))
   }

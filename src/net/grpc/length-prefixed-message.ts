@@ -51,7 +51,7 @@ export function sendMessage(
 /** Sends an encoded message of `length` bytes. The stream takes over the parts. */
 export function sendParts(stream: Http2Stream, parts: readonly Part[], length: number): void {
   if (length > COPIED_BYTES_MAX) {
-    stream.sendParts([prefix(0, length), ...parts])
+    stream.sendParts(withPrefix(parts, length))
     return
   }
   const writer = stream.openData()
@@ -63,11 +63,11 @@ export function sendParts(stream: Http2Stream, parts: readonly Part[], length: n
   stream.closeData()
 }
 
-/**
- * Sends the prefix of a message of `length` bytes. Its body follows with the stream's `sendParts`.
- */
-export const beginMessage = (stream: Http2Stream, length: number): void =>
-  stream.sendParts([prefix(0, length)])
+/** Prepends the prefix of a message of `length` bytes to the first parts of that message. */
+export const withPrefix = (parts: readonly Part[], length: number): readonly Part[] => [
+  prefix(0, length),
+  ...parts,
+]
 
 /** Compresses an encoded message and sends it. */
 export function sendGzip(stream: Http2Stream, encoded: Uint8Array): void {

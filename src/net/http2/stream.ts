@@ -5,6 +5,7 @@ import {
   releaseParts,
 } from '../../base/bytes/buffer-pool.js'
 import { invariant } from '../../base/invariant.js'
+import { FifoQueue } from '../../base/scheduling/fifo-queue.js'
 import type { MemoryAccount } from '../../base/scheduling/memory-account.js'
 import type { Writer } from '../../wire/writer.js'
 import { type Sender, writeFrameHeader } from './framing/sender.js'
@@ -49,6 +50,10 @@ const NO_PARTS: Part[] = []
  * One request and its response. The two flags give the state (RFC 9113 5.1): neither = open;
  * isRemoteClosed = half-closed (remote); isLocalClosed = half-closed (local); both, or a reset =
  * closed and removed from the connection.
+ *
+ * Each call of `closeData`, `sendParts` or `sendLast` sends one chunk of the body, and a DATA frame
+ * never carries bytes of two chunks. Like grpc-go, we thus never put two gRPC messages in one
+ * frame, which the clients for Erlang and Elixir rely on.
  */
 export class Http2Stream {
   readonly id: number
@@ -85,6 +90,9 @@ export class Http2Stream {
   #parts: Part[] = NO_PARTS
   #partAt = 0
   #partOffset = 0
+  /** The unsent bytes of the first queued chunk, and the lengths of the chunks after it. */
+  #chunkBytes = 0
+  #laterChunks: FifoQueue<number> | undefined
   /** The trailers that follow the queue. With NO_TRAILERS, the last DATA frame ends the stream. */
   #trailers: Uint8Array | undefined
   #dataStart = 0
@@ -177,7 +185,7 @@ export class Http2Stream {
     }
     const copy = writer.buffer.slice(start + FRAME_HEADER_BYTES, writer.position)
     writer.position = start
-    this.#enqueue(copy)
+    this.#enqueue([copy])
     this.#sendNow()
   }
 
@@ -192,7 +200,7 @@ export class Http2Stream {
    */
   sendParts(parts: readonly Part[], keepsViews = false): void {
     if (this.isEnded) return
-    for (const part of parts) this.#enqueue(part)
+    this.#enqueue(parts)
     this.#sendNow()
     if (this.queuedBytes > 0 && !keepsViews) this.#ownLast(parts.length)
   }
@@ -209,7 +217,7 @@ export class Http2Stream {
   /** Sends the last parts, with END_STREAM on their last frame. */
   sendLast(parts: readonly Uint8Array[]): void {
     if (this.isEnded) return
-    for (const part of parts) this.#enqueue(part)
+    this.#enqueue(parts)
     if (this.queuedBytes === 0) {
       this.sendEnd()
       return
@@ -257,6 +265,8 @@ export class Http2Stream {
     this.isLocalClosed = true
     this.#sender.queuedBytes -= this.queuedBytes
     this.queuedBytes = 0
+    this.#chunkBytes = 0
+    this.#laterChunks = undefined
     const unsent = this.#parts.slice(this.#partAt)
     for (const part of unsent) this.#sender.output?.release(part)
     releaseParts(unsent)
@@ -271,7 +281,7 @@ export class Http2Stream {
    */
   sendQueued(bytesMax: number): boolean {
     const length = Math.min(
-      this.queuedBytes,
+      this.#chunkBytes,
       bytesMax,
       FRAME_BYTES_MAX,
       this.sendWindow,
@@ -293,6 +303,8 @@ export class Http2Stream {
       this.#sender.output?.release(part)
       this.#nextPart()
     }
+    this.#chunkBytes -= length
+    if (this.#chunkBytes === 0) this.#chunkBytes = this.#laterChunks?.shift() ?? 0
     this.queuedBytes -= length
     this.#sender.queuedBytes -= length
     this.progressMs = 0
@@ -347,14 +359,23 @@ export class Http2Stream {
     this.#sender.traffic.dataFramesSent++
   }
 
-  #enqueue(part: Part): void {
-    if (part.length === 0) return
-    if (this.#parts === NO_PARTS) this.#parts = []
-    this.#parts.push(part)
-    if (part instanceof PooledBuffer) this.isBulk = this.canBeBulk
-    this.#sender.output?.hold(part)
-    this.queuedBytes += part.length
-    this.#sender.queuedBytes += part.length
+  #enqueue(chunk: readonly Part[]): void {
+    let bytes = 0
+    for (const part of chunk) {
+      if (part.length === 0) continue
+      if (this.#parts === NO_PARTS) this.#parts = []
+      this.#parts.push(part)
+      if (part instanceof PooledBuffer) this.isBulk = this.canBeBulk
+      this.#sender.output?.hold(part)
+      bytes += part.length
+    }
+    if (this.queuedBytes === 0) this.#chunkBytes = bytes
+    else if (bytes > 0) {
+      this.#laterChunks ??= new FifoQueue<number>((length) => length)
+      this.#laterChunks.add(bytes)
+    }
+    this.queuedBytes += bytes
+    this.#sender.queuedBytes += bytes
   }
 
   /**

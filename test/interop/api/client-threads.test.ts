@@ -5,6 +5,7 @@ import { spawnSync } from 'node:child_process'
 import { mkdirSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest'
+import { expectWatchFrames } from '../../net/grpc/data-frames.js'
 import { Authority, type CertificateFiles } from '../support/certificates.js'
 import { Cluster, temporaryDirectory } from '../support/cluster.js'
 import { etcdctl, TIMEOUT_FLAGS } from '../support/etcdctl.js'
@@ -161,5 +162,14 @@ describeWith(['daemon', 'etcdctl', 'h2load'], 'a member with client threads', ()
     // As in etcd, the process exits by the signal.
     expect(await member.stop()).toEqual({ code: null, signal: 'SIGTERM' })
     await watched
+  })
+
+  test.for([
+    'default',
+    2,
+  ])('a DATA frame carries bytes of one message (threads: %s)', async (threads) => {
+    const member = memberOf(`http ${threads}`)
+    const port = Number(new URL(member.clientUrl).port)
+    await expectWatchFrames(port, (key, value) => ask(member, 'put', key, value))
   })
 })

@@ -54,8 +54,9 @@ export class ClientStream implements StreamConsumer {
   /** The session has opened the stream. */
   begin(stream: Http2Stream): void {
     this.#sent = stream
-    if (this.#isFinished) stream.sendLast(this.#buffered)
-    else if (this.#buffered.length > 0) stream.sendParts(this.#buffered)
+    const last = this.#isFinished ? this.#buffered.splice(-1) : undefined
+    for (const chunk of this.#buffered) stream.sendParts([chunk])
+    if (last !== undefined) stream.sendLast(last)
     this.#buffered = []
   }
 
