@@ -20,6 +20,11 @@ const JITTER = 0.25
 export const QUEUED_CALLS_MS = 2
 /** For this many calls of `onTick`, a local request keeps its connection from being drained. */
 export const PINNED_TICKS = 60
+/**
+ * The user agents of libraries that open another connection after GOAWAY: those for Go, Java and
+ * Node.js, gRPC's C core, which Python uses, and this package's client.
+ */
+const RECONNECTING_AGENT = /grpc-(go|c|java-\w+|node-js)\/|etcd-client-node/
 
 /**
  * What a request needs from the server.
@@ -40,6 +45,13 @@ export interface DrainOptions {
   ) => RequestNeed
 }
 
+/** What a drainer needs from its connection. */
+interface DrainedConnection {
+  /** Sends GOAWAY. */
+  drain(): void
+  hasOpenStream(): boolean
+}
+
 /**
  * Moves one connection's client to its other endpoints while the state is active, without failing
  * a call. A connection that carries requests for a quorum is drained with GOAWAY. When the client
@@ -49,13 +61,16 @@ export interface DrainOptions {
  * Every hold therefore ends after a short time: the client sends the calls that it has queued, and
  * is drained again unless one of them is local.
  *
+ * Some libraries reconnect only once their connection has closed, and fail every call until then.
+ * An open stream would keep it open, so an unknown library is drained only while it has none.
+ *
  * Node.js cannot ping after a GOAWAY, so grpc-js fails all open calls at its next keep-alive ping.
  * Its connection is left alone once it has pinged, or has made a call that may last until it does.
  */
 export class ConnectionDrainer {
   readonly #options: DrainOptions
   readonly #socket: Duplex
-  readonly #drain: () => void
+  readonly #connection: DrainedConnection
   /** `exempt`: drained, closed, or a client that draining would harm, such as a proxy. */
   #state: 'held' | 'opening' | 'open' | 'exempt' = 'opening'
   #needsQuorum = false
@@ -64,14 +79,15 @@ export class ConnectionDrainer {
   #silentDrains = 0
   /** Undefined until the first request. */
   #isGrpcJs: boolean | undefined
+  #reconnectsAfterGoAway = false
   /** Ends the hold, or the time for queued calls. */
   #timer: NodeJS.Timeout | undefined
 
-  /** Must be created before anything is written to the socket. `drain` sends GOAWAY. */
-  constructor(options: DrainOptions, socket: Duplex, drain: () => void) {
+  /** Must be created before anything is written to the socket. */
+  constructor(options: DrainOptions, socket: Duplex, connection: DrainedConnection) {
     this.#options = options
     this.#socket = socket
-    this.#drain = drain
+    this.#connection = connection
     if (options.state.isActive) this.#hold()
   }
 
@@ -94,7 +110,11 @@ export class ConnectionDrainer {
 
   onRequest(headers: RequestHeaders, bytes: Uint8Array, start: number, end: number): void {
     const need = this.#options.needOf(headers, bytes, start, end)
-    this.#isGrpcJs ??= /grpc-node-js\//.test(metadataOf(headers.fields, 'user-agent') ?? '')
+    if (this.#isGrpcJs === undefined) {
+      const agent = metadataOf(headers.fields, 'user-agent') ?? ''
+      this.#isGrpcJs = agent.includes('grpc-node-js/')
+      this.#reconnectsAfterGoAway = RECONNECTING_AGENT.test(agent)
+    }
     if (need === 'long-lived' && this.#isGrpcJs) this.stop()
     if (need === 'local') this.#pinnedTicks = PINNED_TICKS
     if (need === 'local' || need === undefined) return
@@ -159,8 +179,9 @@ export class ConnectionDrainer {
   #maybeDrain(): void {
     const { state } = this.#options
     if (this.#state !== 'open' || !this.#needsQuorum || this.#pinnedTicks > 0) return
+    if (!this.#reconnectsAfterGoAway && this.#connection.hasOpenStream()) return
     if (!state.isActive || !state.tryAdd(this.#host, this.#silentDrains + 1)) return
     this.#state = 'exempt'
-    this.#drain()
+    this.#connection.drain()
   }
 }

@@ -39,9 +39,12 @@ describe('a connection', () => {
     const socket = Object.assign(new PassThrough(), { remoteAddress })
     let need: RequestNeed
     const drain = vi.fn()
-    const drainer = new ConnectionDrainer({ state, needOf: () => need }, socket, drain)
+    const hasOpenStream = vi.fn(() => need !== undefined)
+    const connection = { drain, hasOpenStream }
+    const drainer = new ConnectionDrainer({ state, needOf: () => need }, socket, connection)
     return {
       drainer,
+      hasOpenStream,
       isHeld: () => socket.writableCorked > 0,
       isDrained: () => drain.mock.calls.length > 0,
       /** Waits for the preface, sends requests, and returns for how long it was held. */
@@ -108,6 +111,11 @@ describe('a connection', () => {
 
   test.each<[string, RequestNeed, boolean, boolean]>([
     ['grpc-go/1.82.1', 'long-lived', true, true],
+    ['grpc-java-netty/1.70.0', 'long-lived', false, true],
+    ['grpc-python/1.51.1 grpc-c/29.0.0 (linux; chttp2)', 'long-lived', false, true],
+    ['etcd-client-node', 'long-lived', false, true],
+    ['mint/1.6.2', 'long-lived', false, false],
+    ['', 'quorum', false, false],
     ['grpc-node-js/1.14.7', 'quorum', false, true],
     ['grpc-node-js/1.14.7', 'quorum', true, false],
     ['app grpc-node-js/1.14.7', 'long-lived', false, false],
@@ -118,6 +126,17 @@ describe('a connection', () => {
     state.isActive = true
     client.drainer.update()
     expect(client.isDrained()).toBe(isDrained)
+  })
+
+  test('of an unknown library is drained once its streams have ended', () => {
+    state.isActive = true
+    const client = connect('192.0.2.1', 'mint/1.6.2')
+    client.open('long-lived')
+    client.drainer.onTick()
+    expect(client.isDrained()).toBe(false)
+    client.hasOpenStream.mockReturnValue(false)
+    client.drainer.onTick()
+    expect(client.isDrained()).toBe(true)
   })
 
   test('of an operator is not held like the drained client on the same host', () => {
