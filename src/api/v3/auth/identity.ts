@@ -32,17 +32,19 @@ export function tokenOf(call: CallContext): string | undefined {
 export function accessByIdentity(options: IdentityOptions): Access {
   const { member, tokens, hasCertificateNames } = options
   const callerByCertificate = (call: CallContext): Caller => {
+    if (!hasCertificateNames) return ANONYMOUS
     const { peerCertificate } = call
     // A gateway presents its own certificate, not its client's.
     const isOwn = peerCertificate !== undefined && call.metadata('grpcgateway-accept') === undefined
-    if (!hasCertificateNames || !isOwn) return ANONYMOUS
+    if (!isOwn) return ANONYMOUS
     return { username: peerCertificate.commonName, authRevision: member.auth.revision }
   }
   return {
     ...accessByMemberRules(member),
     authenticate: (call) => {
-      if (!member.auth.isEnabled) return ANONYMOUS
-      const token = tokenOf(call)
+      // As in etcd, a certificate names the caller even while authentication is disabled, because
+      // it may be enabled by the time the request is applied.
+      const token = member.auth.isEnabled ? tokenOf(call) : undefined
       if (token === undefined) return callerByCertificate(call)
       const checked = tokens.read(token, member.auth.revision)
       if (checked.kind !== 'caller') {

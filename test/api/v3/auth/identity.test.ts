@@ -55,3 +55,15 @@ test('an invalid token is logged by its fingerprint, as in etcd', () => {
   // sha256 of `x`
   expect(lines).toEqual([['invalid auth token', { 'token-fingerprint': '2d711642b726' }]])
 })
+
+test('a certificate names the caller while authentication is disabled, and a token does not', () => {
+  const auth = new V3AuthState(rows)
+  const callerWith = (hasCertificateNames: boolean) =>
+    accessByIdentity({
+      member: { auth, authorize: () => undefined },
+      hasCertificateNames,
+      tokens: { read: () => ({ kind: 'invalid' }) },
+    }).authenticate({ ...call, peerCertificate: { commonName: 'ann' } })
+  expect(callerWith(true)).toEqual({ username: 'ann', authRevision: auth.revision })
+  expect(callerWith(false)).toEqual({ username: '', authRevision: 0 })
+})
