@@ -106,8 +106,7 @@ export async function clientSettings(
   })
   const endpoints = discovered.length > 0 ? discovered : namedEndpoints(flags)
   return {
-    // As in etcd's client, the dial timeout applies only to authentication. Calls have their own.
-    ...(user.user === undefined ? {} : { dialTimeoutMs: flags.number('dial-timeout') }),
+    ...loginTimeoutOf(flags, user),
     endpoints,
     keepAliveTimeMs: flags.number('keepalive-time'),
     keepAliveTimeoutMs: flags.number('keepalive-timeout'),
@@ -118,3 +117,10 @@ export async function clientSettings(
     ...user,
   }
 }
+
+/** As in etcd's client, the dial timeout applies only to authentication. Calls have their own. */
+export const loginTimeoutOf = (
+  flags: FlagValues,
+  { user }: Pick<ClientOptions, 'user'>,
+): Pick<ClientOptions, 'dialTimeoutMs'> =>
+  user === undefined ? {} : { dialTimeoutMs: flags.number('dial-timeout') }

@@ -11,6 +11,7 @@ import { PROJECT_VERSION } from '../../../../src/base/version.js'
 import { roleOutput } from '../../../../src/cmd/etcdctl/output/role.js'
 import { runEtcdctl } from '../../../../src/cmd/etcdctl/program.js'
 import { AuthRoleGetResponse } from '../../../../src/wire/rpc.js'
+import { REFUSING_URL } from '../../../client/refusing-url.js'
 import { startMember, type TestMember } from '../../../client/test-member.js'
 import { unixTest } from '../../../support/systems.js'
 import { RecordedConsole } from '../recorded-console.js'
@@ -93,9 +94,19 @@ test.each([
   ['lease keep-alive 1 --once', 2, 'etcdserver: requested lease not found'],
   ['member add x http://h:1', 128, 'too many arguments, did you mean --peer-urls=http://h:1'],
   ['watch', 128, 'bad number of arguments'],
-  ['txn', 3, 'EOF'],
 ])('%s exits with code %d and a reason', async (words, code, message) => {
   expect(await ctl(words.split(' '))).toEqual({ stdout: '', stderr: `Error: ${message}\n`, code })
+})
+
+test('txn explains a missing empty line without a terminal too', async () => {
+  const { stderr, code } = await ctl(['txn'], '\nput a 1\n\nget a\n')
+  expect([stderr, code]).toEqual([expect.stringMatching(/^Error: EOF\n.* an empty line/), 3])
+})
+
+test('make-mirror fails if it cannot log in to the destination within the dial timeout', async () => {
+  const words = ['make-mirror', '--prefix=absent', '--dest-user=a:b', '--dial-timeout=50ms']
+  const { stderr, code } = await ctl([...words, '--command-timeout=1h', REFUSING_URL])
+  expect([stderr, code]).toEqual([expect.stringMatching(/Error: context deadline exceeded\n$/), 2])
 })
 
 test.each([

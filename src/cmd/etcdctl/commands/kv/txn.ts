@@ -40,10 +40,7 @@ const requests: Command<ToRequest> = {
   ],
 }
 
-/**
- * Printed in a terminal after etcd's message `EOF`. The same message from a password prompt gets no
- * hint.
- */
+/** Printed after etcd's message `EOF`. The same message from a password prompt gets no hint. */
 const EOF_HINT =
   'End each of the three blocks (compares, success requests, failure requests) with an empty ' +
   'line, even the last. The transaction was not sent.'
@@ -56,8 +53,7 @@ async function readBlock<Part>(
   const parts: Part[] = []
   for (;;) {
     const line = await console.readLine()
-    if (line === undefined)
-      throw new CommandFailure(console.isTerminal ? `EOF\n${EOF_HINT}` : 'EOF', EXIT.invalidInput)
+    if (line === undefined) throw new CommandFailure(`EOF\n${EOF_HINT}`, EXIT.invalidInput)
     if (line.trim() === '') return parts
     parts.push(await parse(line.trim()))
   }

@@ -2,7 +2,7 @@ import type { Command } from '../../../../cli/command.js'
 import { badArguments, CommandFailure } from '../../../../cli/command-failure.js'
 import { countFlag, numberFlag, switchFlag, textFlag } from '../../../../cli/flag.js'
 import { setInterval } from '../../../../platform/timers.js'
-import { tlsFrom, userFrom } from '../../session/client-settings.js'
+import { loginTimeoutOf, tlsFrom, userFrom } from '../../session/client-settings.js'
 import type { Run, Session } from '../../session/session.js'
 import { Mirror } from './mirror.js'
 
@@ -41,8 +41,14 @@ async function run(session: Session): Promise<void> {
     isInsecure: flags.isOn('dest-insecure-transport'),
   })
   const { keepAliveTimeMs, keepAliveTimeoutMs } = settings
-  const endpoints = [destination]
-  const to = session.connectTo({ endpoints, keepAliveTimeMs, keepAliveTimeoutMs, tls, ...user })
+  const to = session.connectTo({
+    endpoints: [destination],
+    keepAliveTimeMs,
+    keepAliveTimeoutMs,
+    tls,
+    ...user,
+    ...loginTimeoutOf(flags, user),
+  })
   if (flags.text('dest-user') !== '') await session.logIn(to)
   const mirror = new Mirror({
     from: await session.client(),
