@@ -26,10 +26,8 @@ import { metadataOf, type RequestHeaders } from './request-headers.js'
 import {
   failureTrailers,
   failureTrailersOnly,
-  GZIP_RESPONSE_HEADERS,
   OK_TRAILERS,
-  OK_TRAILERS_ONLY,
-  RESPONSE_HEADERS,
+  RESPONSE_BLOCKS,
 } from './response-headers.js'
 import { CONGESTED_REQUESTS_MAX, ServerCall } from './server-call.js'
 import { UPLOAD_BYTES_MIN } from './upload-window.js'
@@ -202,24 +200,29 @@ export class Http2Call extends ServerCall implements StreamConsumer {
     const stream = this.#stream
     // The stream was reset.
     if (stream.isLocalClosed) return
+    const { responseType } = this.headers
     if (failure === undefined) {
-      stream.sendTrailers(this.#hasSentHeaders ? OK_TRAILERS : OK_TRAILERS_ONLY)
+      stream.sendTrailers(
+        this.#hasSentHeaders ? OK_TRAILERS : RESPONSE_BLOCKS[responseType].okTrailersOnly,
+      )
     } else if (this.#hasBegunChunks && this.method.path === RANGE_PATH && isGoClient(this)) {
       // grpc-go replaces a status inside a message with INTERNAL, which is not retried. This code
       // means that the request had no effect, so it must never end a method that can write.
       stream.reset(ERROR.REFUSED_STREAM)
+    } else if (this.#hasSentHeaders) {
+      stream.sendTrailers(failureTrailers(failure, stream.headerListBytesMax))
     } else {
-      const trailers = this.#hasSentHeaders ? failureTrailers : failureTrailersOnly
-      stream.sendTrailers(trailers(failure, stream.headerListBytesMax))
+      stream.sendTrailers(
+        failureTrailersOnly(failure, stream.headerListBytesMax, 200, responseType),
+      )
     }
   }
 
   #sendHeaders(): void {
     if (this.#hasSentHeaders) return
     this.#hasSentHeaders = true
-    this.#stream.sendHeaders(
-      this.headers.encoding === 'gzip' ? GZIP_RESPONSE_HEADERS : RESPONSE_HEADERS,
-    )
+    const { responseType, encoding } = this.headers
+    this.#stream.sendHeaders(RESPONSE_BLOCKS[responseType][encoding])
   }
 
   /** The largest message that may be queued whole. Streams get backpressure instead. */

@@ -1,5 +1,6 @@
 import type { RpcFailure, RpcMethod } from '../../ports/rpc.js'
 import type { RequestFields } from '../http2/request-fields.js'
+import type { ContentType } from './response-headers.js'
 import { goQuote, STATUS } from './status.js'
 import { parseTimeout } from './timeout.js'
 
@@ -25,6 +26,7 @@ export interface RequestHeaders {
   /** The `grpc-timeout` header; Infinity if there is none. */
   readonly timeoutMs: number
   readonly encoding: MessageEncoding
+  readonly responseType: ContentType
 }
 
 /** The methods of a server, by path and by service. */
@@ -77,6 +79,9 @@ export function parseRequestHeaders(request: RequestFields, methods: MethodTable
       badField = `malformed binary metadata ${goQuote(value)} in header ${goQuote(name)}`
     }
   }
+  const responseType = /^application\/grpc\+proto/i.test(contentType)
+    ? 'application/grpc+proto'
+    : 'application/grpc'
   const rejected = (
     httpStatus: number,
     status: RpcFailure['status'],
@@ -89,6 +94,7 @@ export function parseRequestHeaders(request: RequestFields, methods: MethodTable
     http: contentType.includes('application/grpc') ? undefined : request,
     timeoutMs,
     encoding: 'identity',
+    responseType,
   })
   if (!isGrpc(contentType)) {
     const text = `invalid gRPC request content-type: ${goQuote(contentType)}`
@@ -114,6 +120,7 @@ export function parseRequestHeaders(request: RequestFields, methods: MethodTable
     http: undefined,
     timeoutMs,
     encoding: encoding === 'gzip' ? 'gzip' : 'identity',
+    responseType,
   }
 }
 

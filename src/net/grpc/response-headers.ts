@@ -3,7 +3,6 @@ import { Writer } from '../../wire/writer.js'
 import { writeField } from '../http2/hpack/encoder.js'
 import { percentEncode } from './status.js'
 
-const CONTENT_TYPE = 'application/grpc'
 const writer = new Writer(256)
 
 /**
@@ -17,28 +16,37 @@ function block(...fields: readonly string[]): Uint8Array {
   return writer.take()
 }
 
-/** Headers of an uncompressed response. */
-export const RESPONSE_HEADERS = block(':status', '200', 'content-type', CONTENT_TYPE)
-/** Headers of a response whose messages are compressed with gzip. */
-export const GZIP_RESPONSE_HEADERS = block(
-  ':status',
-  '200',
-  'content-type',
-  CONTENT_TYPE,
-  'grpc-encoding',
-  'gzip',
-)
+/** The content type of a response. As in grpc-go, it repeats the message format of the request. */
+export type ContentType = 'application/grpc' | 'application/grpc+proto'
+
+/** grpc-go sends `grpc-message` with every status. */
+const OK_FIELDS = ['grpc-status', '0', 'grpc-message', '']
+
+function blocksOf(contentType: ContentType): ResponseBlocks {
+  const fields = [':status', '200', 'content-type', contentType]
+  return {
+    identity: block(...fields),
+    gzip: block(...fields, 'grpc-encoding', 'gzip'),
+    okTrailersOnly: block(...fields, ...OK_FIELDS),
+  }
+}
+
+interface ResponseBlocks {
+  /** Headers of an uncompressed response. */
+  readonly identity: Uint8Array
+  /** Headers of a response whose messages are compressed with gzip. */
+  readonly gzip: Uint8Array
+  /** The Trailers-Only response of a successful call without response messages. */
+  readonly okTrailersOnly: Uint8Array
+}
+
+/** The header blocks that begin a response, by its content type. */
+export const RESPONSE_BLOCKS: Readonly<Record<ContentType, ResponseBlocks>> = {
+  'application/grpc': blocksOf('application/grpc'),
+  'application/grpc+proto': blocksOf('application/grpc+proto'),
+}
 /** Trailers of a successful call. */
-export const OK_TRAILERS = block('grpc-status', '0')
-/** The Trailers-Only response of a successful call without response messages. */
-export const OK_TRAILERS_ONLY = block(
-  ':status',
-  '200',
-  'content-type',
-  CONTENT_TYPE,
-  'grpc-status',
-  '0',
-)
+export const OK_TRAILERS = block(...OK_FIELDS)
 
 /**
  * Status messages are truncated to this length, so that the block fits the common client limit of 8
@@ -55,7 +63,7 @@ const NO_LIST_LIMIT = 0xffff_ffff
 function failureFields(failure: RpcFailure, listBytesMax: number): string[] {
   const fields = ['grpc-status', String(failure.status)]
   const charsMax = Math.min(MESSAGE_CHARS_MAX, listBytesMax - FAILURE_LIST_BYTES)
-  if (failure.message === '' || charsMax <= 0) return fields
+  if (charsMax <= 0) return fields
   // The message can quote megabytes of a request, and its encoding is never shorter.
   const encoded = percentEncode(failure.message.slice(0, charsMax + 1))
   const cut = encoded.length > charsMax
@@ -73,12 +81,13 @@ export function failureTrailersOnly(
   failure: RpcFailure,
   listBytesMax = NO_LIST_LIMIT,
   httpStatus = 200,
+  contentType: ContentType = 'application/grpc',
 ): Uint8Array {
   return block(
     ':status',
     String(httpStatus),
     'content-type',
-    CONTENT_TYPE,
+    contentType,
     ...failureFields(failure, listBytesMax),
   )
 }

@@ -70,7 +70,7 @@ export interface Http2Limits {
    */
   readonly emptyFramesMax: number
   /**
-   * PRIORITY frames, unknown frames, and RST_STREAM frames that are not early resets, per
+   * PRIORITY, GOAWAY and unknown frames, and RST_STREAM frames that are not early resets, per
    * FLOOD_WINDOW_MS. Each request allows four more. Default 5,000.
    */
   readonly ignoredFramesMax: number

@@ -81,7 +81,7 @@ describe('metadata', () => {
     ['1 MB in ten fields', 10, 100_000],
   ])('%s are accepted, as by grpc-go', async (_what, count, bytes) => {
     await start()
-    expect(await answer(1, fieldsOf(count, bytes))).toEqual(['0', undefined])
+    expect(await answer(1, fieldsOf(count, bytes))).toEqual(['0', ''])
   })
 
   test('metadata over a limit is rejected with a status that names it, and the connection stays open', async () => {
@@ -95,7 +95,7 @@ describe('metadata', () => {
       'grpc: request metadata has 27 fields, the limit is 20',
     ])
     expect(client.field(3, ':status')).toBe('200')
-    expect(await answer(5, [])).toEqual(['0', undefined])
+    expect(await answer(5, [])).toEqual(['0', ''])
   })
 
   test('oversized metadata gets a gRPC error even if content-type comes after it', async () => {
@@ -107,6 +107,25 @@ describe('metadata', () => {
     await client.streamEnd(3)
     expect(client.field(3, ':status')).toBe('431')
   })
+})
+
+test.each([
+  ['Unary', 'application/grpc', hello],
+  ['Unary', 'application/grpc+proto', hello],
+  ['Unary', 'application/grpc+proto', Uint8Array.of(0xff)],
+  ['Missing', 'application/grpc+proto', hello],
+])('the response to %s repeats the content type %s, as in grpc-go', async (name, type, body) => {
+  await start()
+  client.send(headers(1, OPEN, call(name, 'content-type', type)), send(message(body)))
+  await status()
+  expect(client.field(1, 'content-type')).toBe(type)
+})
+
+test("a client's GOAWAY gets no response, as in grpc-go", async () => {
+  await start()
+  client.send(frame(FRAME.GOAWAY, 0, 0, Buffer.alloc(8)))
+  expect(await client.sync()).toBe(true)
+  expect(client.frames.filter(({ type }) => type === FRAME.GOAWAY)).toEqual([])
 })
 
 describe("the client's SETTINGS", () => {

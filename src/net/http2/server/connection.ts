@@ -59,8 +59,8 @@ interface Http2ConnectionOptions<Parsed> {
   readonly onError: (error: unknown) => void
 }
 
-/** Payload of keep-alive pings. */
-const KEEPALIVE_PING = latin1Bytes('alive???')
+/** Payload of keep-alive pings, as in grpc-go. */
+const KEEPALIVE_PING = new Uint8Array(8)
 /**
  * How long the client may take to acknowledge DRAIN_PING before the final GOAWAY is sent anyway.
  */
@@ -141,7 +141,6 @@ export class Http2Connection<Parsed> implements FrameSink, SenderOwner, StreamHo
       streams,
       flood,
       probe: this.#probe,
-      onGoAway: () => this.drain(),
       onSettingsAcknowledged: () => application.onSettingsAcknowledged?.(),
       onDrainSeen: () => {
         if (this.#state === 'draining') this.#finishDrain()

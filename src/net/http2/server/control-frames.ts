@@ -2,7 +2,6 @@ import { readStreamId } from '../framing/frame-reader.js'
 import type { Sender } from '../framing/sender.js'
 import { readPeerSettings } from '../framing/settings-frame.js'
 import type { TrafficCounters } from '../framing/traffic-counters.js'
-import { latin1Bytes } from '../header-text.js'
 import type { Http2Limits } from '../limits.js'
 import {
   ERROR,
@@ -22,8 +21,11 @@ import type { FloodGuard } from './flood-guard.js'
 import { PingPolicy } from './ping-policy.js'
 import type { StreamTable } from './stream-table.js'
 
-/** Payload of the ping whose acknowledgement shows that the client has seen the first GOAWAY. */
-export const DRAIN_PING = latin1Bytes('draining')
+/**
+ * Payload of the ping whose acknowledgement shows that the client has seen the first GOAWAY. It is
+ * grpc-go's.
+ */
+export const DRAIN_PING = Uint8Array.of(1, 6, 1, 8, 0, 3, 3, 9)
 
 interface ControlFramesOptions {
   readonly limits: Http2Limits
@@ -32,8 +34,6 @@ interface ControlFramesOptions {
   readonly streams: StreamTable
   readonly flood: FloodGuard
   readonly probe: BandwidthProbe
-  /** The client opens no more streams. Open streams finish, and then either side closes. */
-  readonly onGoAway: () => void
   /** The client has acknowledged DRAIN_PING. */
   readonly onDrainSeen: () => void
   readonly onSettingsAcknowledged: () => void
@@ -156,10 +156,11 @@ export class ControlFrames {
     })
   }
 
+  /** As in grpc-go, a valid GOAWAY has no effect: the client closes the connection itself. */
   onGoAway(id: number, length: number): void {
     if (id !== 0) throw protocolError('GOAWAY belongs to the connection')
     if (length < 8) throw sizeError('GOAWAY has at least eight bytes')
-    this.#options.onGoAway()
+    this.#flood.count('ignored')
   }
 
   onWindowUpdate(id: number, bytes: Uint8Array, start: number, end: number): void {
