@@ -92,7 +92,7 @@ client-transport-security:
 
 In the tables below, a file key with a dot stands for nested maps: \`socket-options.reuse-port\` is the key \`reuse-port\` under \`socket-options\`. An empty cell means that the setting has no such variable or key.
 
-Quotes around the value of an environment variable are removed, because \`docker run --env-file\` passes them through. Data, WAL and backup directories and passwords keep their quotes. A path or URL with quotes or spaces around it causes a warning.
+Quotes around the value of an environment variable are removed, because \`docker run --env-file\` passes them through. Data, WAL and backup directories and passwords keep their quotes. A carriage return at the end of a value, from a file with CRLF line endings, is removed too, except from a password or the name of an existing directory. A path or URL with quotes or spaces around it causes a warning.
 
 Variables that only etcd 2 read, such as \`ETCD_ADDR\`, are ignored with a warning, as in etcd 3, because other programs use the same names. The corresponding flags still work.
 

@@ -1,3 +1,4 @@
+import { existsSync } from 'node:fs'
 import { redactArguments } from '../../base/format/redact-arguments.js'
 import { goQuote } from '../../cli/go-value.js'
 import { stripQuotes } from '../../cli/strip-quotes.js'
@@ -20,16 +21,17 @@ const SHADOWED =
  * Settings whose quotes are part of the value: passwords, and directories, because an existing
  * member may already have its data under the quoted name.
  */
-const KEEPS_QUOTES: ReadonlySet<string> = new Set<FlagName>([
-  ...(['data-dir', 'wal-dir', 'backup-dir'] as const),
-  ...(['discovery-password', 'join-password'] as const),
-])
+const DIRECTORIES: ReadonlySet<string> = new Set<FlagName>(['data-dir', 'wal-dir', 'backup-dir'])
+const PASSWORDS: ReadonlySet<string> = new Set<FlagName>(['discovery-password', 'join-password'])
 
 const valueOfVariable = ({ name }: FlagDefinition, environment: Environment): string => {
   const text = environment[environmentName(name)] ?? ''
   const bare = stripQuotes(text)
   const isBucket = name === 'backup-dir' && bare.startsWith('s3://')
-  return KEEPS_QUOTES.has(name) && !isBucket ? text : bare
+  if (PASSWORDS.has(name)) return text
+  if (!DIRECTORIES.has(name) || isBucket) return bare
+  // A file with CRLF line endings leaves a carriage return, which only an existing directory keeps.
+  return text.endsWith('\r') && !existsSync(text) ? text.slice(0, -1) : text
 }
 
 /** The variables of this server and of the AWS SDK that name a path or URL. */
@@ -46,6 +48,13 @@ function strayCharacters(environment: Environment): readonly Notice[] {
     if (!isLocation || !HAS_STRAY_ENDS.test(text)) return []
     const flag = flagsInNameOrder.find(({ name }) => environmentName(name) === variable)
     const used = flag === undefined ? text : valueOfVariable(flag, environment)
+    if (text.endsWith('\r') && !HAS_STRAY_ENDS.test(text.slice(0, -1)))
+      return notice('warn', 'environment variable ends with a carriage return', {
+        'environment-variable': variable,
+        effect: used.endsWith('\r') ? 'it is part of the value' : 'it was removed',
+        advice:
+          'convert the environment file from CRLF to LF; first rename any directory whose name ends with the carriage return',
+      })
     return notice('warn', 'environment variable has quotes or spaces around its value', {
       'environment-variable': variable,
       effect: HAS_STRAY_ENDS.test(used) ? 'they are part of the value' : 'they were removed',

@@ -1,5 +1,8 @@
 // Goal: ETCD_* variables set flags as in etcd. Method: outcomes and notices for small environments.
-import { expect, test } from 'vitest'
+import { mkdirSync, mkdtempSync, rmSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { expect, onTestFinished, test } from 'vitest'
 import { configOf, errorOf, exitCodeOf, given, givenYaml } from '../given.js'
 
 const messages = (outcome: ReturnType<typeof given>): readonly string[] =>
@@ -183,3 +186,20 @@ test('a path or URL with quotes or spaces gets a warning, and a quoted bucket st
   ])
   expect(configOf(outcome).backups?.location).toBe('s3://backups/etcd')
 })
+
+test.skipIf(process.platform === 'win32')(
+  'only an existing directory keeps a carriage return',
+  () => {
+    const parent = mkdtempSync(join(tmpdir(), 'etcd-crlf-'))
+    onTestFinished(() => rmSync(parent, { recursive: true }))
+    const [data, wal] = [join(parent, 'data'), join(parent, 'wal\r')]
+    mkdirSync(wal)
+    const outcome = given([], { ETCD_DATA_DIR: `${data}\r`, ETCD_WAL_DIR: wal })
+    expect(configOf(outcome)).toMatchObject({ dataDir: data, walDir: wal })
+    const notices = outcome.kind === 'print' ? [] : outcome.notices
+    expect(notices.filter(({ message }) => /carriage return|quotes/.test(message))).toMatchObject([
+      { fields: { 'environment-variable': 'ETCD_DATA_DIR', effect: 'it was removed' } },
+      { fields: { 'environment-variable': 'ETCD_WAL_DIR', effect: 'it is part of the value' } },
+    ])
+  },
+)
