@@ -129,7 +129,7 @@ export class Calls {
       } catch (thrown) {
         const error = ClientError.from(thrown)
         if (error.isUnsent) sent.attempts = sentBefore
-        this.#report(method.path, attempt, error)
+        this.#report(method.path, attempt, error, signal)
         // The missing user may be the user that the request names. Another login cannot change
         // that.
         if (error.code === 'USER_NOT_FOUND' && attempt > 0) throw error
@@ -153,7 +153,7 @@ export class Calls {
       await withDeadline(deadline, this.#tokenFor(isLocal))
     } catch (thrown) {
       const error = ClientError.from(thrown)
-      this.#report(METHODS.authenticate.path, 0, error)
+      this.#report(METHODS.authenticate.path, 0, error, signal)
       // A learner cannot log in. The call's further attempts repeat the login on the other
       // endpoints.
       if (error.code !== 'LEARNER_RPC_NOT_SUPPORTED' || this.endpointCount < 2) throw error
@@ -251,7 +251,9 @@ export class Calls {
     }
   }
 
-  #report(method: string, attempt: number, error: ClientError): void {
+  /** Logs a failed attempt, unless the caller has cancelled it with `signal`. */
+  #report(method: string, attempt: number, error: ClientError, signal?: AbortSignal): void {
+    if (signal?.aborted === true) return
     this.#options.log?.warn('retrying of unary invoker failed', {
       target: this.#options.endpoints()[0] ?? 'memory',
       method,

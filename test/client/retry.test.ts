@@ -150,6 +150,11 @@ test("a failed attempt is logged with the message of etcd's client", async () =>
   const client = new EtcdClient({ endpoints: [endpoint], log })
   open.push(client)
   await client.call(METHODS.range, { key })
+  // A cancelled call is no failed attempt.
+  const cancelling = new AbortController()
+  const cancelled = client.call(METHODS.range, { key }, { signal: cancelling.signal })
+  cancelling.abort()
+  await expect(cancelled).rejects.toMatchObject({ code: 'CANCELED' })
   const error = 'rpc error: code = Unavailable desc = etcdserver: leader changed'
   expect(lines).toEqual([
     [
