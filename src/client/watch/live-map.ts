@@ -114,7 +114,10 @@ export class LiveMap<Value = string> implements Iterable<[string, Value]> {
     return this.#revision
   }
 
-  /** The keys that are omitted, each with the reason: invalid JSON, or a key that is not UTF-8. */
+  /**
+   * The keys whose stored value is rejected, each with the reason: invalid JSON, a failed
+   * validation, or a key that is not UTF-8. The map keeps the last valid value of such a key.
+   */
   get invalid(): ReadonlyMap<string, string> {
     return this.#invalid
   }
@@ -231,13 +234,12 @@ export class LiveMap<Value = string> implements Iterable<[string, Value]> {
     const key = textOf(keyBytes)
     this.#invalid.delete(key)
     try {
-      if (type === 'PUT' && !isUtf8(keyBytes))
+      if (isUtf8(keyBytes)) this.#set(key, type === 'PUT' ? textOf(kv.value) : undefined)
+      else if (type === 'PUT')
         throw new TypeError(`the key ${JSON.stringify(key)} is not valid UTF-8`)
-      this.#set(key, type === 'PUT' ? textOf(kv.value) : undefined)
     } catch (error) {
-      this.#set(key, undefined)
       this.#invalid.set(key, failureText(error))
-      warnOnce(`liveMap() omits a key: ${failureText(error)}`)
+      warnOnce(`liveMap() ignores a value: ${failureText(error)}`)
     }
     return key
   }

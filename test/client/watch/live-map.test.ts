@@ -68,6 +68,28 @@ test('a map omits an invalid value until it is corrected', async () => {
   map.close()
 })
 
+test('a map keeps the last valid value, and yields a deletion only for a deletion', async () => {
+  const warn = vi.spyOn(process, 'emitWarning').mockReturnValue()
+  onTestFinished(() => warn.mockRestore())
+  const { relay, client } = await relayed()
+  await direct.put('limit', '1')
+  const map = await client.json().liveMap('limit')
+  const changes = map.changes()
+  await changes.next()
+  await direct.put('limit', '{')
+  await expect.poll(() => [map.get('limit'), map.invalid.size]).toEqual([1, 1])
+  expect(warn).toHaveBeenCalledOnce()
+  await relay.setOpen(false)
+  const last = await direct.put('limit', '[')
+  await relay.setOpen(true)
+  await expect.poll(() => map.revision).toBe(last)
+  expect([map.get('limit'), map.invalid.size]).toEqual([1, 1])
+  const next = changes.next()
+  await direct.delete('limit')
+  expect((await next).value).toEqual([{ type: 'delete', key: 'limit', previous: 1 }])
+  expect(map.invalid.size).toBe(0)
+})
+
 test('liveMap rejects if the keys cannot be loaded', async () => {
   const { relay, client } = await relayed()
   await relay.setOpen(false)
