@@ -10,6 +10,7 @@ import { markAbsolute } from '../namespace.js'
 import { isTransient } from '../recovery.js'
 import type { Condition } from '../transaction.js'
 import { KeyClaim } from './key-claim.js'
+import { LossDetector } from './loss-detector.js'
 import {
   changeValue,
   joinQueue,
@@ -51,6 +52,7 @@ export class LockOwnership {
   readonly waiterKey: WaiterKey
   readonly #lease: Lease
   readonly #waiter: Waiter
+  readonly #detector: LossDetector
   readonly #callOptions: { readonly timeoutMs: number }
 
   private constructor(place: WaiterKey, lease: Lease, waiter: Waiter, timeoutMs: number) {
@@ -59,6 +61,9 @@ export class LockOwnership {
     this.#lease = lease
     this.#waiter = waiter
     this.#callOptions = { timeoutMs }
+    // A holder need not release what it has lost, so free its lease or its claim here.
+    const onKeyLost = (): void => void waiter.leave(this.#callOptions).catch(() => undefined)
+    this.#detector = new LossDetector({ waiterKey: place, lease, timeoutMs, onKeyLost })
   }
 
   /**
@@ -110,7 +115,7 @@ export class LockOwnership {
 
   /** Aborted when the ownership may have been lost without a release. */
   get lost(): AbortSignal {
-    return this.#lease.lost
+    return this.#detector.lost
   }
 
   /**
@@ -130,6 +135,7 @@ export class LockOwnership {
   /** `call` names the public method in messages about `options`. */
   async release(call: string, options: RequestOptions): Promise<void> {
     const callOptions = requestOptions(call, options, this.#callOptions)
+    this.#detector.stop()
     await this.#waiter.leave(callOptions)
   }
 

@@ -43,8 +43,8 @@ export class Lock {
   }
 
   /**
-   * Aborted when the lock may have been lost without a release. Reading `aborted` checks the clock,
-   * so it is never stale.
+   * Aborted when the lock may have been lost without a release: its lease may have expired, or its
+   * key was deleted. Reading `aborted` checks the clock, so an expiry is never reported late.
    */
   get lost(): AbortSignal {
     return this.#ownership.lost

@@ -74,7 +74,7 @@ export class LeaseLife {
 }
 
 /** Runs `check` before every read of the signal's `aborted` state. */
-function checkOnRead(signal: AbortSignal, check: () => void): void {
+export function checkOnRead(signal: AbortSignal, check: () => void): void {
   const isAborted = (): boolean => Reflect.get(AbortSignal.prototype, 'aborted', signal) as boolean
   const aborted = (): boolean => {
     if (!isAborted()) check()

@@ -36,6 +36,33 @@ describeWith(['daemon', 'etcd', 'etcdctl', 'etcd-3.7'], 'our client', () => {
     await expect.poll(() => map.get('key'), { timeout: PATIENT.timeoutMs }).toBe('new')
   })
 
+  test.each(
+    sampled(['ours', 'etcd', 'etcd-3.7']),
+  )('loses a deleted lock on %s, as a user who may access only that lock', async (kind) => {
+    cluster = await Cluster.start({ name: NAME, kinds: [kind], flags: ['--bcrypt-cost=4'] })
+    for (const line of [
+      ...[
+        'user add root:secret',
+        'user grant-role root root',
+        'user add ann:secret',
+        'role add locker',
+      ],
+      ...[
+        'role grant-permission locker readwrite job/ --prefix',
+        'user grant-role ann locker',
+        'auth enable',
+      ],
+    ])
+      await cluster.ctl(line.split(' '))
+    const client = clientOf({ user: 'ann', password: 'secret' })
+    const lock = await client.lock('job', { ttlSeconds: 3600 })
+    // A denied watch would abort `lost` with another reason.
+    await new Promise((resolve) => setTimeout(resolve, 500))
+    expect(lock.lost.aborted).toBe(false)
+    await client.delete(lock.key)
+    await expect.poll(() => lock.lost.reason?.message).toMatch(/deleted/)
+  })
+
   test.each(sampled(['ours', 'etcd-3.7']))('passes a learner of %s', async (kind) => {
     cluster = await Cluster.start({ name: NAME, kinds: [kind] })
     const { clientUrl } = await cluster.add(kind, { isLearner: true })

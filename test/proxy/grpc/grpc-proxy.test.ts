@@ -19,6 +19,7 @@ import { MemberKv } from '../../../src/proxy/grpc/kv/kv-calls.js'
 import { WatchCreateRequest } from '../../../src/wire/rpc.js'
 import { MemoryLog } from '../../api/v2/memory-log.js'
 import { CALL_TIMEOUT_MS, startMember, type TestMember } from '../../client/test-member.js'
+import { expectWatchFrames } from '../../net/grpc/data-frames.js'
 
 let member: TestMember
 let direct: SimpleClient
@@ -345,4 +346,20 @@ test('progress requests present an expired token to the cluster only once', asyn
   } finally {
     mayRead.mockRestore()
   }
+})
+
+test('a DATA frame of a blocked watch carries bytes of one message', async () => {
+  const { endpoints, stop } = await startProxy()
+  ends.push(stop)
+  await expectWatchFrames(Number(endpoints[0]?.split(':')[1]), (key, value) =>
+    direct.put(key, value),
+  )
+})
+
+test('a lock that is held through the proxy is lost when its key is deleted', async () => {
+  const { client, stop } = await startProxy()
+  ends.push(stop)
+  const lock = await client.lock('proxied', { ttlSeconds: 3600 })
+  await direct.delete(lock.key)
+  await expect.poll(() => lock.lost.reason?.message).toMatch(/deleted/)
 })

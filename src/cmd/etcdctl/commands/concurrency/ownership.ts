@@ -21,7 +21,7 @@ interface OwnershipRequest {
 /** Ownership of a lock or an election, held while a command runs. */
 interface HeldOwnership {
   readonly key: Uint8Array
-  /** Aborted when the lease expires. Another client may then be the owner. */
+  /** Aborted when the lease expires or the key is deleted. Another client may then be the owner. */
   readonly lost: AbortSignal
   /** Resolves to true when ownership is lost, or to false when a signal stops the command. */
   readonly isLost: () => Promise<boolean>
@@ -43,10 +43,10 @@ export async function acquireOwnership(
     const turn = await LockOwnership.acquire(client, place, { lease, signal: ended })
     if (turn === undefined) throw new CommandFailure(expired)
     const isLost = async (): Promise<boolean> => {
-      await Promise.race([aborted(ended), aborted(lease.lost)])
+      await Promise.race([aborted(ended), aborted(turn.lost)])
       return !ended.aborted
     }
-    return { key: turn.waiterKey.key, lost: lease.lost, isLost, release }
+    return { key: turn.waiterKey.key, lost: turn.lost, isLost, release }
   } catch (error) {
     const isExpired = lease.lost.aborted
     // If the lease cannot be revoked, it expires.

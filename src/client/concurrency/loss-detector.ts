@@ -1,0 +1,84 @@
+import { setTimeout } from '../../platform/timers.js'
+import { deadlineOf, onDeadline } from '../deadline.js'
+import { Lease } from '../lease/lease.js'
+import { checkOnRead } from '../lease/lease-life.js'
+import { followRange } from '../watch/follow-range.js'
+import type { WaiterKey } from './waiter-queue.js'
+
+/** Delay before the key is watched, so that a briefly held lock costs no further request, ms. */
+const WATCH_DELAY_MS = 50
+
+const DELETED_TEXT = 'the key was deleted, or its lease has ended'
+const UNWATCHED_TEXT = 'the key cannot be watched'
+
+interface LossDetectorOptions {
+  readonly waiterKey: WaiterKey
+  readonly lease: Lease
+  /** Timeout of each call. */
+  readonly timeoutMs: number
+  /** Runs after a loss that the lease has not reported, so the lease may still be renewed. */
+  readonly onKeyLost: () => void
+}
+
+/** Detects the loss of a lock or a leadership: its lease may have expired, or its key is gone. */
+export class LossDetector {
+  readonly #options: LossDetectorOptions
+  readonly #lost = new AbortController()
+  readonly #timer: NodeJS.Timeout
+  readonly #detach: (() => void) | undefined
+  #watching: AbortController | undefined
+  #isStopped = false
+
+  constructor(options: LossDetectorOptions) {
+    const { lease } = options
+    this.#options = options
+    // Reading the lease's signal checks the clock, and ends the lease if it may have expired.
+    checkOnRead(this.#lost.signal, () => lease.lost.aborted)
+    this.#timer = setTimeout(() => this.#watch(), WATCH_DELAY_MS)
+    this.#detach = onDeadline(deadlineOf({ signal: Lease.endOf(lease) }), () => this.stop())
+  }
+
+  /** Aborted when the ownership may have been lost before `stop` or the lease's `revoke`. */
+  get lost(): AbortSignal {
+    return this.#lost.signal
+  }
+
+  /** Ends the detection. It still reports a lease that has been lost by now. */
+  stop(): void {
+    if (this.#isStopped) return
+    this.#isStopped = true
+    clearTimeout(this.#timer)
+    this.#detach?.()
+    this.#watching?.abort()
+    const { lost } = this.#options.lease
+    if (lost.aborted) this.#lost.abort(lost.reason)
+  }
+
+  #watch(): void {
+    const { waiterKey, timeoutMs } = this.#options
+    const onDeleted = (): void => this.#onKeyLost(new Error(DELETED_TEXT))
+    this.#watching = new AbortController()
+    followRange({
+      client: waiterKey.client,
+      bounds: { key: waiterKey.key, rangeEnd: new Uint8Array(0) },
+      timeoutMs,
+      signal: this.#watching.signal,
+      onListed: ([kv]) => {
+        if (kv?.createRevision !== waiterKey.createdAt) onDeleted()
+      },
+      onEvents: (events) => {
+        if (events.some(({ type }) => type === 'DELETE')) onDeleted()
+      },
+      onRetry: () => undefined,
+    }).catch((cause: Error) =>
+      this.#onKeyLost(new Error(`${UNWATCHED_TEXT}: ${cause.message}`, { cause })),
+    )
+  }
+
+  #onKeyLost(reason: Error): void {
+    if (this.#isStopped) return
+    this.stop()
+    this.#lost.abort(reason)
+    this.#options.onKeyLost()
+  }
+}
