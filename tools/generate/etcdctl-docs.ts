@@ -99,7 +99,7 @@ Commands that exist only for the v2 API, such as \`set\`, \`ls\` and \`cluster-h
 
 ${table(['Code', 'Meaning'], EXIT_CODES)}
 
-\`etcdctl lock\` with a command exits with the exit code of that command.
+\`etcdctl lock\` with a command exits with the exit code of that command. If the lock is lost, because its lease may have expired or its key was deleted, \`lock\` and \`elect\` exit with 1. \`lock\` first sends SIGTERM to the command and its descendants, and SIGKILL 2 seconds later; on Windows, it terminates them at once. It cannot stop a daemon that has detached from the command, or a process of another user.
 
 ## Global flags`
 

@@ -1,6 +1,9 @@
 // Goal: long-running commands print their events. Method: run them on an in-process member, and
 // stop them once they have printed the expected output.
-import { afterAll, beforeAll, expect, test } from 'vitest'
+import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest'
 import { bytesFromText } from '../../../src/base/bytes/byte-text.js'
 import { prefixEnd } from '../../../src/base/prefix-end.js'
 import { CommandFailure } from '../../../src/cli/command-failure.js'
@@ -34,7 +37,7 @@ function begin(line: string) {
     end()
     return code
   }
-  return { console, stop }
+  return { console, code, stop }
 }
 
 test('elect -l prints the leader, and a second candidate waits', async () => {
@@ -52,6 +55,41 @@ test('lock without a command prints its key, and holds the lock until it is stop
   await expect.poll(() => holder.console.stdout, WAIT_OPTIONS).toMatch(/^held\/[0-9a-f]+\n\n$/)
   expect(await holder.stop()).toBe(130)
 })
+
+test.each([
+  ['lock gone', 'session expired'],
+  ['elect gone one', 'elect: session expired'],
+])('%s fails when its key is deleted', async (line, message) => {
+  const holder = begin(line)
+  await expect.poll(() => holder.console.stdout, WAIT_OPTIONS).toMatch(/^gone\//)
+  await member.etcd().client().delete({ prefix: 'gone/' })
+  expect([await holder.code, holder.console.stderr]).toEqual([1, `Error: ${message}\n`])
+})
+
+test.runIf(process.platform === 'linux')(
+  'lock stops its command and the descendants when the lock is lost',
+  async () => {
+    const directory = mkdtempSync(join(tmpdir(), 'etcdctl-lock-'))
+    onTestFinished(() => rmSync(directory, { recursive: true }))
+    // The command exits with 0 on SIGTERM. Its child and its grandchild ignore SIGTERM.
+    const script = `cd ${directory}
+    trap ': >terminated; exit 0' TERM
+    /bin/sh -c 'trap "" TERM; /bin/sleep 600 & echo $$ $! >pids; wait' &
+    wait`
+    writeFileSync(join(directory, 'job'), script)
+    const holder = begin(`lock job -- /bin/sh ${join(directory, 'job')}`)
+    const read = (path: string): string => (existsSync(path) ? readFileSync(path, 'utf8') : '')
+    const pids = (): string[] => read(join(directory, 'pids')).match(/\d+/g) ?? []
+    const running = (): string[] =>
+      pids().filter((pid) => /\) [^Z]/.test(read(`/proc/${pid}/stat`)))
+    await expect.poll(running).toHaveLength(2)
+    await member.etcd().client().delete({ prefix: 'job/' })
+    expect(await holder.code).toBe(1)
+    expect(holder.console.stderr).toMatch(/^Error: the lock was lost .* the key was deleted/)
+    expect(existsSync(join(directory, 'terminated'))).toBe(true)
+    await expect.poll(running).toEqual([])
+  },
+)
 
 test('the load generator puts the requested number of keys, and counts failures', async () => {
   const clients = [1, 2, 3].map(() => new EtcdClient({ endpoints: [member.url] }))

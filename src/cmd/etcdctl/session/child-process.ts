@@ -1,7 +1,9 @@
-import { spawn } from 'node:child_process'
+import { type ChildProcess, spawn } from 'node:child_process'
 import { constants } from 'node:os'
 import { systemReason } from '../../../base/system-error.js'
 import type { Environment } from './environment.js'
+import { stopProcessTree } from './process-tree.js'
+import { aborted } from './signals.js'
 
 /** Why a child process failed, worded as in Go. */
 interface ChildFailure {
@@ -35,17 +37,27 @@ function startFailure(program: string, error: NodeJS.ErrnoException): string {
 
 /**
  * Runs a command without input and with this process's output. Resolves when it exits: to the
- * failure, or to undefined on success.
+ * failure, or to undefined on success. If `stop` is aborted meanwhile, the command and its
+ * descendants are stopped.
  */
-export function runChild(
+export async function runChild(
   [program = '', ...args]: readonly string[],
   environment: Environment,
+  stop?: AbortSignal,
 ): Promise<ChildFailure | undefined> {
+  const child = spawn(program, args, {
+    env: environment,
+    stdio: ['ignore', 'inherit', 'inherit'],
+  })
+  const exited = exitOf(child, program)
+  if (stop === undefined || child.pid === undefined) return exited
+  await Promise.race([exited, aborted(stop)])
+  if (child.exitCode === null && child.signalCode === null) await stopProcessTree(child.pid)
+  return exited
+}
+
+function exitOf(child: ChildProcess, program: string): Promise<ChildFailure | undefined> {
   return new Promise((resolve) => {
-    const child = spawn(program, args, {
-      env: environment,
-      stdio: ['ignore', 'inherit', 'inherit'],
-    })
     child.once('error', (error) =>
       resolve({ text: startFailure(program, error), exitCode: undefined }),
     )

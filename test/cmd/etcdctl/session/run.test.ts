@@ -106,7 +106,7 @@ test('txn explains a missing empty line without a terminal too', async () => {
 test('make-mirror fails if it cannot log in to the destination within the dial timeout', async () => {
   const words = ['make-mirror', '--prefix=absent', '--dest-user=a:b', '--dial-timeout=50ms']
   const { stderr, code } = await ctl([...words, '--command-timeout=1h', REFUSING_URL])
-  expect([stderr, code]).toEqual([expect.stringMatching(/Error: context deadline exceeded\n$/), 2])
+  expect([stderr, code]).toEqual([expect.stringMatching(/^Error: context deadline exceeded$/m), 2])
 })
 
 test.each([

@@ -1,4 +1,5 @@
 import { textFromBytes } from '../../../../base/bytes/byte-text.js'
+import { failureText } from '../../../../base/failure-text.js'
 import type { Command } from '../../../../cli/command.js'
 import { badArguments, CommandFailure, EXIT } from '../../../../cli/command-failure.js'
 import { numberFlag } from '../../../../cli/flag.js'
@@ -12,6 +13,9 @@ import { acquireOwnership } from './ownership.js'
 
 /** Default lease TTL: how long a lock outlives its holder. */
 const TTL_S = 10
+
+const LOST_HINT =
+  'The command is stopped when its lock is lost. To keep the lock through a longer outage, raise --ttl.'
 
 async function run(session: Session): Promise<void> {
   const [name, ...command] = session.args
@@ -46,16 +50,21 @@ async function hold(session: Session, { name, command, ended }: LockRequest): Pr
   if (kvs.length === 0) throw new CommandFailure('mutex: session is expired')
   if (command.length > 0) {
     const { runChild } = await import('../../session/child-process.js')
-    // As in etcd's etcdctl, the child keeps running if the lock is lost. A warning is logged.
-    const warn = (): void =>
-      session.log('warn', 'session expired: another client may hold the lock now', { lock: name })
-    ownership.lost.addEventListener('abort', warn)
-    const failure = await runChild(command, {
+    const { lost } = ownership
+    if (lost.aborted) throw new CommandFailure('mutex: session is expired')
+    const environment = {
       ETCD_LOCK_KEY: textFromBytes(key),
       ETCD_LOCK_REV: String(header?.revision ?? 0),
       ...session.environment,
-    })
-    ownership.lost.removeEventListener('abort', warn)
+    }
+    const failure = await runChild(command, environment, lost)
+    if (lost.aborted) {
+      // If the lease cannot be revoked, it expires.
+      await ownership.release().catch(() => undefined)
+      throw new CommandFailure(
+        `the lock was lost while the command was running: ${failureText(lost.reason)}\n${LOST_HINT}`,
+      )
+    }
     await ownership.release()
     if (failure === undefined) return
     throw new CommandFailure(failure.text, failure.exitCode ?? EXIT.error)
