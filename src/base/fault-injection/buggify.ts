@@ -85,6 +85,7 @@ export type ThresholdName =
   | 'admission/apply-lag-entries'
   | 'admission/batch-quanta'
   | 'admission/loaded-rounds'
+  | 'large-map/shard-entries'
   | 'lease/step-keys'
   | 'member/answered-read-rounds'
   | 'member/forwarded-bytes'

@@ -17,6 +17,7 @@ const CHOICES: Readonly<Record<ThresholdName, readonly number[]>> = {
   'admission/apply-lag-entries': [3, 20, 100],
   'admission/batch-quanta': [1, 2],
   'admission/loaded-rounds': [1, 4],
+  'large-map/shard-entries': [1, 4],
   'lease/step-keys': [1],
   'member/answered-read-rounds': [1, 3],
   'member/forwarded-bytes': BYTES,
