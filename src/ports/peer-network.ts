@@ -18,13 +18,19 @@ export interface SnapshotBody {
 }
 
 /**
+ * Whether a peer applies v2 requests, as this program and etcd up to 3.5 do. It is `unknown` while
+ * the peer has not identified itself since it was last lost: another server may have its place.
+ */
+export type V2Support = 'present' | 'absent' | 'unknown'
+
+/**
  * The member's calls to the network. Sending never blocks: a message that cannot be queued is
  * dropped and reported.
  */
 export interface PeerNetwork {
   /**
    * Sends in order per target. MsgSnap goes through `sendSnapshot` only. Messages to unknown ids
-   * are dropped.
+   * are dropped. v2 requests are sent only in a form that suits the target's `V2Support`.
    */
   send(messages: readonly Message[]): void
   /** Writes queued messages now, because the caller is about to block the thread. */
@@ -56,6 +62,7 @@ export interface PeerNetwork {
   isOfEtcd(id: MemberId): boolean
   /** The peer's version when it was last reached; undefined unless it is known to run etcd. */
   etcdVersionOf(id: MemberId): string | undefined
+  v2SupportOf(id: MemberId): V2Support
   /** Whether the peer is known to run this program; false until it was reached. */
   isOfThisProgram(id: MemberId): boolean
   /** Whether the peer is known to send no backend on request; false until it was reached. */

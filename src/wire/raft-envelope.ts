@@ -12,6 +12,7 @@ import { Reader, WireError } from './reader.js'
 import type { PutRequest } from './rpc.js'
 import { SlabWriter } from './slab-writer.js'
 import { V2Request } from './v2-request.js'
+import { unwrapV2 } from './wrapped-v2.js'
 import { Writer } from './writer.js'
 
 /** The operations of InternalRaftRequest by name. */
@@ -217,7 +218,8 @@ const OPERATIONS: ReadonlyMap<
  * Decodes a normal entry as etcd does: first as InternalRaftRequest, strictly; when that fails, as
  * a v2 Request. Throws WireError when it is neither.
  */
-export function openEntry(data: Uint8Array): EntryRequest {
+export function openEntry(payload: Uint8Array): EntryRequest {
+  const data = unwrapV2(payload)
   if (data.length === 0) return { kind: 'noop' }
   if (isPlainV2(data)) return openV2(V2Request.decode(data))
   return openV3(data) ?? openV2(V2Request.decode(data))

@@ -302,6 +302,7 @@ export class MemberGroup {
       activeSinceMs: (id) => ([undefined, this.hosts[at]].includes(reach(id)) ? undefined : 0),
       isOfEtcd: (id) => !this.hosts.some(({ member }) => member.id === id),
       etcdVersionOf: () => undefined,
+      v2SupportOf: () => 'present',
       ignoresBackendRequests: () => false,
       refusesConnections: (id) => this.refusing.has(id),
       roundTripMs: () => undefined,

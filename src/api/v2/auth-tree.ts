@@ -70,11 +70,11 @@ export class AuthTree {
 
   /** Like `localUser`, by a quorum read. */
   async quorumUser(name: string): Promise<string> {
-    return nodeValue(await this.#propose({ Method: 'QGET', Path: USERS + name }))
+    return nodeValue(await this.#quorumGet(USERS + name))
   }
 
   async quorumRole(name: string): Promise<string> {
-    return nodeValue(await this.#propose({ Method: 'QGET', Path: ROLES + name }))
+    return nodeValue(await this.#quorumGet(ROLES + name))
   }
 
   /** Sorted names, by a local read. Names that begin with `_` are hidden. */
@@ -136,6 +136,14 @@ export class AuthTree {
     const source = this.#source
     const nowMs = source.nowMs()
     return eventOf(source.store().get({ path, nowMs, isRecursive: false, isSorted: false }))
+  }
+
+  async #quorumGet(path: string): Promise<V2Event> {
+    const failure = await new Promise<string | undefined>((done) =>
+      this.#source.linearize(done, path.length),
+    )
+    if (failure !== undefined) throw AuthFailure.internal(failure)
+    return this.#get(path)
   }
 
   #names(directory: string): readonly string[] {

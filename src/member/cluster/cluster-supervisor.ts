@@ -13,7 +13,7 @@ import type { MemberOptions } from '../member-options.js'
 import type { Leadership } from '../raft/leadership.js'
 import type { RunState } from '../run-state.js'
 import { decideVersion } from './decide-version.js'
-import { fetchPeerVersions, hasEtcdWithoutV2 } from './peer-versions.js'
+import { fetchPeerVersions } from './peer-versions.js'
 
 /** Interval at which the leader checks the cluster version, ms. */
 const VERSION_CHECK_MS = 4000
@@ -96,11 +96,10 @@ export class ClusterSupervisor {
 
   /** Proposes a SYNC entry with the current time, so that all members expire the same keys. */
   #superviseV2Expiry(nowMs: number): void {
-    const { clock, admission, network } = this.#options
+    const { clock, admission } = this.#options
     const { state } = this.#options.current
     if (!state.v2.hasTtlKeys) return
     this.#nextV2SyncMs = nowMs + V2_SYNC_MS
-    if (hasEtcdWithoutV2(state.membership, network)) return
     const Time = BigInt(Math.floor(clock.wallMs())) * 1_000_000n
     admission.proposeV2(V2Request.create({ Method: 'SYNC', Time }), () => undefined)
   }

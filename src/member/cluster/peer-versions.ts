@@ -26,14 +26,8 @@ export function fetchPeerVersions(
 }
 
 /**
- * Whether any member is known to run a version of etcd that crashes on an entry for v2 keys. The
- * cluster version is only a lower bound for that version: an older member keeps the cluster version
- * low, and a restored etcd member does not propose one.
+ * Whether any member, running or stopped, is known to run etcd 3.6 or later. The cluster version
+ * does not tell: an older member keeps it low, and a restored etcd member does not propose one.
  */
-export function hasEtcdWithoutV2(membership: Membership, network: PeerNetwork): boolean {
-  return membership.members().some(({ id }) => {
-    const version = network.etcdVersionOf(id)
-    if (version === undefined) return false
-    return lacksV2Api(parseVersion(version)) || lacksV2Api(membership.version)
-  })
-}
+export const hasEtcdWithoutV2 = (membership: Membership, network: PeerNetwork): boolean =>
+  membership.members().some(({ id }) => lacksV2Api(parseVersion(network.etcdVersionOf(id) ?? '')))

@@ -4,6 +4,7 @@ import type { AreDifferent, Rollback } from '../../core/raft/rollback.js'
 import { tryDecode } from '../../store/wal/wal-records.js'
 import { openEntry } from '../../wire/raft-envelope.js'
 import type { Entry, Message } from '../../wire/raftpb.js'
+import { unwrapV2 } from '../../wire/wrapped-v2.js'
 
 /** The WAL lacks entries that this member has acknowledged. */
 export class LostEntries extends Error {
@@ -51,11 +52,11 @@ const BOOTSTRAP_TERM = 1
 /**
  * Whether two entries with the same index and term differ. A leader that is restored from a VM
  * snapshot with its memory repeats its request ids, so entries of the leader's current term are
- * compared byte for byte.
+ * compared byte for byte. A WAL that was imported from etcd may have them wrapped.
  */
 const contradicts: AreDifferent = (own, sent, { term }) =>
   sent.term === term
-    ? Buffer.compare(own.data, sent.data) !== 0
+    ? Buffer.compare(unwrapV2(own.data), unwrapV2(sent.data)) !== 0
     : sent.term > BOOTSTRAP_TERM && areDifferent(own, sent)
 
 /**

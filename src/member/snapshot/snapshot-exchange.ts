@@ -123,7 +123,10 @@ export class SnapshotExchange {
         if (this.#options.current.state.backend.consistentIndex > applied) return
         const requested = message.snapshot?.metadata.index ?? 0
         invariant(applied >= requested, 'a snapshot is at least as new as the one Raft asked for')
-        taken = snapshots.capture(applied)
+        // etcd 3.6 panics on v2 keys in a snapshot, and a member that serves them must get them.
+        const v2Support = network.v2SupportOf(message.to)
+        if (v2Support === 'unknown' && !state.v2.holdsOnlyClusterData) return
+        taken = snapshots.capture(applied, v2Support === 'absent' ? 'cluster' : 'all')
         // The receiver adopts this term, which must not be older than the term in which the entry
         // `applied` was committed.
         if (isRequestedSnapshot(message)) sent = { ...message, term: node.term }

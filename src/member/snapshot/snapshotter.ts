@@ -2,6 +2,7 @@ import { buggify, mark, threshold } from '../../base/fault-injection/buggify.js'
 import { type LogIndex, logIndex } from '../../base/ids.js'
 import { invariant } from '../../base/invariant.js'
 import { runInSlices } from '../../base/scheduling/sliced-work.js'
+import type { StoreScope } from '../../core/v2store/store-json.js'
 import type { LargeSnapshot } from '../../store/snapshot/snapshot-file.js'
 import type { SnapshotMetadata } from '../../wire/raftpb.js'
 import type { CurrentState } from '../current-state.js'
@@ -90,14 +91,14 @@ export class Snapshotter {
     return this.#options.loop.appliedBytes - this.#savedAtBytes > UNSAVED_SHARE_MAX * logBytesMax
   }
 
-  /** Captures the current state; `applied` is the applied index. */
-  capture(applied: LogIndex): CapturedSnapshot {
+  /** Captures the current state; `applied` is the applied index. `scope` selects the v2 nodes. */
+  capture(applied: LogIndex, scope: StoreScope = 'all'): CapturedSnapshot {
     const { scheduler, storage } = this.#options
     const { confState, state } = this.#options.current
     const term = storage.term(applied)
     invariant(typeof term === 'number', 'the applied entry is in the Raft log')
     const metadata = { confState, index: applied, term }
-    const v2 = state.v2.freeze()
+    const v2 = (scope === 'all' ? state.v2 : state.v2.clusterData()).freeze()
     const encode: CapturedSnapshot['encode'] = (done) =>
       runInSlices(
         v2.encode(),

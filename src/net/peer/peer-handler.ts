@@ -38,6 +38,8 @@ interface HandlerTarget {
   /** Attaches the open response to the peer's writer; false = no such peer. */
   attach(id: MemberId, kind: StreamKind, response: ServerResponse, history: HistoryId): boolean
   hasPeer(id: MemberId): boolean
+  /** A compatible sender has begun a POST request. */
+  onPost(id: MemberId, request: IncomingMessage): void
   addRemote(id: MemberId, urls: readonly string[]): void
 }
 
@@ -209,7 +211,10 @@ export class PeerHandler {
       return
     }
     const from = parseHexId(header(request, 'x-server-from') ?? '')
-    if (from !== undefined) this.#rememberSender(memberId(from), request)
+    if (from !== undefined) {
+      this.#rememberSender(memberId(from), request)
+      this.#target.onPost(memberId(from), request)
+    }
     const handled =
       path === '/raft/snapshot'
         ? this.#handleSnapshot(request, response)

@@ -2,7 +2,7 @@ import type { IncomingMessage, ServerResponse } from 'node:http'
 import type { LargeBytes } from '../../base/bytes/large-bytes.js'
 import { idToHex, type MemberId, NO_MEMBER } from '../../base/ids.js'
 import { InvariantViolation, invariant } from '../../base/invariant.js'
-import type { PeerNetwork, SnapshotBody } from '../../ports/peer-network.js'
+import type { PeerNetwork, SnapshotBody, V2Support } from '../../ports/peer-network.js'
 import type { Message } from '../../wire/raftpb.js'
 import { FlushQueue } from '../http2/framing/flush-queue.js'
 import type { PeerContext, PeerTransportOptions } from './context/peer-context.js'
@@ -65,6 +65,7 @@ export class PeerTransport implements PeerNetwork {
         return peer !== undefined
       },
       hasPeer: (id) => this.#peers.has(id),
+      onPost: (id, { headers }) => this.#peers.get(id)?.onRequest(headers),
       addRemote: (id, urls) => this.addRemote(id, urls),
     })
     options.history?.onChange(() => {
@@ -192,6 +193,10 @@ export class PeerTransport implements PeerNetwork {
 
   etcdVersionOf(id: MemberId): string | undefined {
     return this.#peers.get(id)?.etcdVersion
+  }
+
+  v2SupportOf(id: MemberId): V2Support {
+    return this.#peers.get(id)?.v2Support ?? 'unknown'
   }
 
   isOfThisProgram(id: MemberId): boolean {

@@ -1,7 +1,7 @@
-import type { ServerResponse } from 'node:http'
+import type { IncomingHttpHeaders, ServerResponse } from 'node:http'
 import type { LargeBytes } from '../../base/bytes/large-bytes.js'
 import { idToHex, type MemberId } from '../../base/ids.js'
-import type { SnapshotBody } from '../../ports/peer-network.js'
+import type { SnapshotBody, V2Support } from '../../ports/peer-network.js'
 import type { Message } from '../../wire/raftpb.js'
 import { areDifferentHistories, type HistoryId, UNKNOWN_HISTORY } from './context/history-id.js'
 import type { PeerContext } from './context/peer-context.js'
@@ -10,7 +10,10 @@ import { UrlPicker } from './context/url-picker.js'
 import type { PeerAgent } from './http/dial.js'
 import { Pipeline } from './pipeline.js'
 import { Prober } from './prober.js'
+import { provesV2Support } from './protocol/compatibility.js'
+import { withSafeV2Entries } from './protocol/v2-entries.js'
 import { SnapshotSender } from './snapshot/snapshot-sender.js'
+import type { OutgoingStream } from './stream/outgoing-stream.js'
 import type { StreamKind } from './stream/stream-kind.js'
 import { StreamReader } from './stream/stream-reader.js'
 import { StreamWriter } from './stream/stream-writer.js'
@@ -106,6 +109,10 @@ export class Peer {
     return this.#status.etcdVersion
   }
 
+  get v2Support(): V2Support {
+    return this.#status.v2Support
+  }
+
   get ignoresBackendRequests(): boolean {
     return this.#status.ignoresBackendRequests
   }
@@ -138,8 +145,7 @@ export class Peer {
     const { observer, clock } = this.#context
     const { stream } = this.#writers.append
     if (stream === undefined) this.send(message)
-    else if (!stream.send(message)) this.#drop(message, 'streamMsgAppV2')
-    else if (observer !== undefined) {
+    else if (this.#write(stream, message, 'streamMsgAppV2') && observer !== undefined) {
       let bytes = 0
       for (const entry of message.entries) bytes += entry.data.length
       const nowMs = clock.monotonicMs()
@@ -153,10 +159,19 @@ export class Peer {
     if (message.type === 'MsgSnap') {
       if (!this.#pipeline.send(message)) this.#drop(message, 'pipeline')
     } else if (general.stream !== undefined) {
-      if (!general.stream.send(message)) this.#drop(message, 'streamMsg')
+      this.#write(general.stream, message, 'streamMsg')
     } else if (!this.#pipeline.send(message)) {
       this.#drop(message, 'pipeline')
     }
+  }
+
+  /** Returns false if the message was dropped. */
+  #write(stream: OutgoingStream, message: Message, channel: string): boolean {
+    const safe = withSafeV2Entries(message, this.v2Support)
+    if (safe === undefined) this.#context.events.unreachable(message.to)
+    else if (stream.send(safe)) return true
+    else this.#drop(message, channel)
+    return false
   }
 
   #drop(message: Message, channel: string): void {
@@ -179,9 +194,19 @@ export class Peer {
     this.#prober = new Prober(context, agent, id, urls)
   }
 
+  /** The peer has sent a request with these headers. */
+  onRequest(headers: IncomingHttpHeaders): void {
+    this.#status.hasProvedV2Support = provesV2Support(headers)
+  }
+
   /** Attaches the response to this peer's stream request. Its headers have been sent. */
   attach(kind: StreamKind, response: ServerResponse, history: HistoryId): void {
     this.#history = history
+    this.onRequest(response.req.headers)
+    // If etcd has replaced the peer after a power failure, the old streams still seem to be open.
+    if (!this.#status.hasProvedV2Support && this.v2Support === 'present') {
+      for (const reader of this.#readers) if (reader.isReading) reader.redial()
+    }
     this.#writers[kind].attach(response)
   }
 

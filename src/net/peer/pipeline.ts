@@ -10,6 +10,7 @@ import type { DialUrl } from './http/dial-url.js'
 import { callPeer } from './http/peer-request.js'
 import { peerHeaders } from './protocol/peer-headers.js'
 import { postFailure } from './protocol/post-response.js'
+import { withSafeV2Entries } from './protocol/v2-entries.js'
 
 /**
  * Messages that are commands: a duplicate appends the entries again or moves the leadership again.
@@ -57,8 +58,19 @@ export class Pipeline {
     this.#options.context.log.info('stopped HTTP pipelining with remote peer', this.#fields())
   }
 
+  /** The next message to post. The peer may have been replaced while the message was queued. */
+  #take(): Message | undefined {
+    const { context, peerId, status } = this.#options
+    for (let next = this.#queue.shift(); next !== undefined; next = this.#queue.shift()) {
+      const safe = withSafeV2Entries(next, status.v2Support)
+      if (safe !== undefined) return safe
+      context.events.unreachable(peerId)
+    }
+    return undefined
+  }
+
   #work(): void {
-    const message = this.#queue.shift()
+    const message = this.#take()
     if (message === undefined) return
     const { context, agent, picker } = this.#options
     invariant(message.to === this.#options.peerId, 'a pipeline posts messages to its own peer')

@@ -65,13 +65,13 @@ describe('storage', () => {
     expect(
       source.proposed.map(({ Method, Path, Dir, PrevExist }) => [Method, Path, Dir, PrevExist]),
     ).toEqual([
-      ['QGET', '/2/users/u', false, undefined],
       ['PUT', '/2', true, false],
       ['PUT', '/2/users/', true, false],
       ['PUT', '/2/roles/', true, false],
       ['PUT', '/2/enabled', false, false],
       ['PUT', '/2/users/u', false, false],
     ])
+    expect(source.linearizedCount).toBe(1)
     expect(source.proposed.at(-1)?.Val).toMatch(
       /^{"user":"u","password":"\$2b?\$.*","roles":null}$/,
     )

@@ -116,12 +116,16 @@ describe('keys', () => {
     }
   })
 
-  test('only quorum reads go through the Raft log', async () => {
+  test('a quorum read waits for a ReadIndex, and no read goes through the Raft log', async () => {
+    const { source } = server
     await ask('GET', '/?recursive=true')
     await ask('HEAD', '/?quorum=true')
-    expect(server.source.proposed).toEqual([])
-    await ask('GET', '/?quorum=true&wait=true')
-    expect(server.source.proposed).toMatchObject([{ Method: 'QGET', Path: '/1' }])
+    expect(source.linearizedCount).toBe(0)
+    expect((await ask('GET', '/?quorum=true&wait=true')).json().node).toEqual({ dir: true })
+    expect([source.linearizedCount, source.proposed]).toEqual([1, []])
+    source.failure = 'etcdserver: request timed out'
+    const failed = await ask('GET', '/?quorum=true')
+    expect(failed.json()).toMatchObject({ errorCode: 300, cause: source.failure })
   })
 
   test('an oversized form is rejected with error 210', async () => {

@@ -27,7 +27,8 @@ export class LocalSource implements V2Source {
   leader: MemberId = SELF.id
   now: number | undefined
   index = 4
-  /** If set, proposals fail with this reason instead of being applied. */
+  linearizedCount = 0
+  /** If set, proposals and quorum reads fail with this reason. */
   failure: string | undefined
   isDecided = true
   /** Whether the cluster has no etcd member. */
@@ -74,6 +75,11 @@ export class LocalSource implements V2Source {
     this.index++
     const request = { ...operation, ID: requestId(1n) }
     done({ kind: 'applied', result: applyV2Request(this.current, request, this.nowMs()) })
+  }
+
+  linearize(done: (failure: string | undefined) => void): void {
+    this.linearizedCount++
+    done(this.failure)
   }
 
   /** Deletes expired keys, as the leader's SYNC does. */

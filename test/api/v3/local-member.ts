@@ -84,6 +84,7 @@ const network: PeerNetwork = {
   activeSinceMs: () => undefined,
   isOfEtcd: () => false,
   etcdVersionOf: () => undefined,
+  v2SupportOf: () => 'present',
   ignoresBackendRequests: () => false,
   refusesConnections: () => false,
   roundTripMs: () => undefined,

@@ -1,4 +1,4 @@
-// Goal: no v2 request reaches an etcd 3.6 or 3.7, whatever the cluster version says, and v2 requests
+// Goal: no v2 request crashes an etcd 3.6 or 3.7, whatever the cluster version says, and v2 writes
 // work again without such a member. Method: real etcd members, which would panic.
 import { execFileSync } from 'node:child_process'
 import { join } from 'node:path'
@@ -11,15 +11,18 @@ import { describeWith } from '../support/requirements.js'
 import { until } from '../support/until.js'
 
 const ACCEPTED = ['accepted', 'accepted']
-const REJECTED = ['rejected', 'rejected']
+const REJECTED = ['rejected', 'accepted']
 
 let cluster: Cluster
 
 /** The outcomes of a v2 write and a v2 quorum read. */
 async function v2Outcomes({ clientUrl }: MemberProcess): Promise<readonly string[]> {
   const outcomes: string[] = []
-  for (const method of ['PUT', 'GET']) {
-    const response = await fetch(`${clientUrl}/v2/keys/a?quorum=true`, { method })
+  for (const [method, key] of [
+    ['PUT', 'a'],
+    ['GET', ''],
+  ] as const) {
+    const response = await fetch(`${clientUrl}/v2/keys/${key}?quorum=true`, { method })
     const text = await response.text()
     if (response.ok) outcomes.push('accepted')
     else outcomes.push(text.includes('members of etcd 3.6 or later') ? 'rejected' : text)
@@ -62,7 +65,7 @@ async function restoreWithEtcd(version: string): Promise<void> {
   await cluster.healthy()
 }
 
-describeWith(['daemon', 'etcdctl', 'etcd-3.5', 'etcd-3.6', 'etcd-3.7'], 'v2 requests', () => {
+describeWith(['daemon', 'etcdctl', 'etcd-3.5', 'etcd-3.6', 'etcd-3.7'], 'v2 writes', () => {
   afterEach(() => cluster?.destroy())
   logsOnFailure(() => cluster)
 
@@ -80,6 +83,31 @@ describeWith(['daemon', 'etcdctl', 'etcd-3.5', 'etcd-3.6', 'etcd-3.7'], 'v2 requ
     await untilConnected(ours, [await cluster.idOf(leader)])
     expect(await v2Outcomes(ours)).toEqual(REJECTED)
     await cluster.healthy()
+  })
+
+  test.each([
+    ['etcd-3.6', 'entries'],
+    ['etcd-3.6', 'a snapshot'],
+    ['etcd-3.7', 'entries'],
+  ] as const)('do not crash an %s that returns and is sent %s', async (kind, sent) => {
+    cluster = await Cluster.start({ name: 'v2-returns', kinds: ['ours', 'ours', kind] })
+    const [ours, other] = [cluster.member('ours1'), cluster.member('ours2')]
+    const etcd = cluster.member(`${kind}3`)
+    await etcd.stop()
+    // After a restart, the members do not know what the stopped member runs.
+    const catchUp = `--snapshot-catchup-entries=${sent === 'entries' ? 5000 : 1}`
+    for (const member of [ours, other]) await member.stop()
+    for (const member of [ours, other]) member.start([...cluster.joinFlags(), catchUp])
+    const put = (key: string) => fetch(`${ours.clientUrl}/v2/keys/${key}`, { method: 'PUT' })
+    await until('a write is accepted', async () => (await put('a?ttl=600').catch(() => {}))?.ok)
+    for (let count = 0; count < 10; count++) await (await put('b')).text()
+    for (const _start of ['catches up', 'replays its WAL']) {
+      etcd.start()
+      await cluster.healthy()
+      await etcd.stop()
+    }
+    expect(etcd.log().includes('applied snapshot')).toBe(sent === 'a snapshot')
+    expect((await fetch(`${ours.clientUrl}/v2/keys/a`)).status).toBe(200)
   })
 
   test('are rejected for a stopped etcd 3.6 at cluster version 3.5, but not for a stopped 3.5', async () => {

@@ -31,6 +31,7 @@ function exchangeThat({ fails, storeIndex = 5 }: { fails?: Failing; storeIndex?:
     catchingUp: { add: (id: bigint, index: number) => story.push(`${id} needs from ${index}`) },
   }
   const state = {
+    v2: { holdsOnlyClusterData: false },
     backend: {
       consistentIndex: storeIndex,
       whole: {
@@ -61,6 +62,7 @@ function exchangeThat({ fails, storeIndex = 5 }: { fails?: Failing; storeIndex?:
       ignoresBackendRequests: () => false,
       refusesConnections: () => false,
       roundTripMs: () => undefined,
+      v2SupportOf: (id) => (id === 4n ? 'unknown' : 'present'),
       isOfThisProgram: (id) => id === 2n,
       sendSnapshot: (message, sent) => {
         story.push(`sent ${message.snapshot?.metadata.index}`)
@@ -103,6 +105,12 @@ test('a snapshot that cannot be sent is reported to Raft', () => {
   const ahead = exchangeThat({ storeIndex: 6 })
   ahead.send(2n)
   expect(ahead.story).toEqual(['as segments', 'let go', '2: failure'])
+})
+
+test('v2 keys are not sent to a peer that may be etcd 3.6', () => {
+  const { send, story } = exchangeThat({})
+  send(4n)
+  expect(story).toEqual(['as etcd', 'let go', '4: failure'])
 })
 
 test('a received snapshot is durable before it replaces the state', () => {

@@ -2,6 +2,7 @@ import { crc32c } from '../../../src/base/bytes/crc32c.js'
 import { LOCAL_APPLY_THREAD } from '../../../src/core/raft/message.js'
 import type { RawNode, Ready } from '../../../src/core/raft/raw-node.js'
 import type { Entry } from '../../../src/wire/raftpb.js'
+import { unwrapV2 } from '../../../src/wire/wrapped-v2.js'
 import { Model } from '../linearizability/model.js'
 import { V2Model } from '../linearizability/v2-model.js'
 import type { SimulatedNode } from '../node.js'
@@ -47,7 +48,8 @@ export class CommitHistory implements Checker {
   }
 
   #take(place: SimulatedNode, entry: Entry, term: number): void {
-    const crc = crc32c(entry.data, 0, entry.data.length)
+    const data = unwrapV2(entry.data)
+    const crc = crc32c(data, 0, data.length)
     const known = this.committed[entry.index]
     if (known === undefined) {
       const commit = { entry, crc, atUs: this.#world.nowUs, term }

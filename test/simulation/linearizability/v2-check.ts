@@ -10,7 +10,7 @@ const NEVER = Number.POSITIVE_INFINITY
 
 /**
  * Checks the v2 keys against their model: each response matches the request's log entry, which was
- * committed between call and response; each local read returns a value that once existed; and the
+ * committed between call and response; each read without an entry returns a value that once existed; and the
  * history is linearizable without reference to the log. Returns the violation, or undefined.
  */
 export function checkV2(
@@ -19,10 +19,10 @@ export function checkV2(
 ): string | undefined {
   if (v2.duplicate !== undefined) return `applied twice: ${v2.duplicate}`
   for (const operation of operations) {
-    const { outcome, path, mark, isLocal } = operation
+    const { outcome, path, mark, method } = operation
     if (outcome.kind !== 'answered') continue
     const where = `client ${operation.client} at member ${operation.place}, ${operation.method} ${path}, called ${operation.calledUs}`
-    if (isLocal) {
+    if (method === 'GET') {
       const value = outcome.response.startsWith('get ') ? outcome.response.slice(4) : undefined
       if (!v2.everHad(path, value)) return `${where}: read ${value}, which was never there`
       continue
@@ -78,7 +78,7 @@ function projected(operation: V2Operation): RegisterOperation | undefined {
   if (isLocal) return undefined
   const response = outcome.kind === 'answered' ? outcome.response : undefined
   const returnedUs = response === undefined ? NEVER : operation.returnedUs
-  if (method === 'QGET') {
+  if (method === 'GET' || method === 'QGET') {
     if (response === undefined) return undefined
     const read = response.startsWith('get ') ? response.slice(4) : undefined
     return { kind: 'read', value: read, calledUs, returnedUs }

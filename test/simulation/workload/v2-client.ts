@@ -95,7 +95,8 @@ export class V2Client {
       { ...put, PrevValue: seen },
       take,
       { ...take, PrevValue: seen },
-      { ...put, Method: 'QGET', Val: '' },
+      // A quorum read, and one as etcd and earlier releases propose it.
+      { ...put, Method: 'GET', Val: '' },
       { ...put, Method: 'QGET', Val: '' },
     ])
   }
@@ -146,6 +147,13 @@ export class V2Client {
         if (member === undefined || !member.isServing) return
         if (drawn === undefined) {
           answer({ kind: 'answered', revision: 0, response: readHere(member, path) })
+          return
+        }
+        if (drawn.Method === 'GET') {
+          member.linearize((code) => {
+            if (code !== undefined) answer({ kind: 'failed', code })
+            else answer({ kind: 'answered', revision: 0, response: readHere(member, path) })
+          })
           return
         }
         const Expiration = expires

@@ -408,6 +408,10 @@ class Attachment implements PeerNetwork {
     return undefined
   }
 
+  v2SupportOf(): 'present' {
+    return 'present'
+  }
+
   roundTripMs(): undefined {
     return undefined
   }

@@ -1,4 +1,5 @@
 import { idToHex, type MemberId } from '../../../base/ids.js'
+import type { V2Support } from '../../../ports/peer-network.js'
 import type { PeerContext } from './peer-context.js'
 
 /** What failed, in etcd's words: `failed to <action> <id> on <source> (<reason>)`. */
@@ -25,6 +26,10 @@ export class PeerStatus {
   program: 'unknown' | 'etcd' | 'this' = 'unknown'
   /** The version on the peer's last stream, even a closed one, if that stream came from etcd. */
   etcdVersion: string | undefined
+  /** Whether that version is 3.6 or later. */
+  lacksV2Api = false
+  /** Whether the peer's last request proved its v2 support, with no sign of a restart since. */
+  hasProvedV2Support = false
   /**
    * Whether the peer's last stream lacked the header which announces that the peer sends its
    * backend on request.
@@ -53,6 +58,11 @@ export class PeerStatus {
 
   get isActive(): boolean {
     return this.#activeSinceMs !== undefined
+  }
+
+  get v2Support(): V2Support {
+    if (this.#streamCount > 0) return this.lacksV2Api ? 'absent' : 'present'
+    return this.hasProvedV2Support ? 'present' : 'unknown'
   }
 
   activate(): void {
@@ -84,6 +94,7 @@ export class PeerStatus {
    * peer again, and no further request may follow.
    */
   onRequestFailed(failure: PeerFailure): void {
+    this.hasProvedV2Support = false
     if (!this.#isStreaming()) this.deactivate(failure)
   }
 
@@ -99,6 +110,7 @@ export class PeerStatus {
     this.#hasLostStream = true
     // The next server at this address may run another version.
     this.version = undefined
+    this.hasProvedV2Support = false
   }
 
   /** The peer's port refused the connection for a stream. */

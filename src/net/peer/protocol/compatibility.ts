@@ -1,5 +1,8 @@
 /** The version and cluster id check that every peer request must pass. */
+import type { IncomingHttpHeaders } from 'node:http'
 import { MIN_CLUSTER_VERSION, PROGRAM, SERVER_VERSION } from '../../../base/version.js'
+import { lacksV2Api, parseVersion } from '../../../core/membership/cluster-version.js'
+import { HISTORY_HEADER } from '../context/history-id.js'
 
 /** The version assumed for a peer that sends no version header. */
 const OLDEST_VERSION = '2.0.0'
@@ -48,3 +51,12 @@ export function supportsStreams(serverVersion: string | undefined): boolean {
 /** The server that sent a stream response. Only this program names itself. */
 export const programOf = (headers: ReadonlyMap<string, string>): 'etcd' | 'this' =>
   headers.get('x-server-program') === PROGRAM ? 'this' : 'etcd'
+
+/**
+ * Whether a request comes from etcd up to 3.5, or from this program. Releases 1.x do not name the
+ * program in their requests, but send a history id.
+ */
+export const provesV2Support = (headers: IncomingHttpHeaders): boolean =>
+  headers['x-server-program'] === PROGRAM ||
+  HISTORY_HEADER in headers ||
+  !lacksV2Api(parseVersion(String(headers['x-server-version'])))

@@ -1,4 +1,4 @@
-import { MIN_CLUSTER_VERSION, SERVER_VERSION } from '../../../base/version.js'
+import { MIN_CLUSTER_VERSION, PROGRAM, SERVER_VERSION } from '../../../base/version.js'
 import { formatHistoryId, HISTORY_HEADER } from '../context/history-id.js'
 import type { PeerContext } from '../context/peer-context.js'
 
@@ -10,6 +10,7 @@ export function peerHeaders(context: PeerContext): Record<string, string> {
   return {
     'X-Server-From': context.idText,
     'X-Server-Version': SERVER_VERSION,
+    'X-Server-Program': PROGRAM,
     'X-Min-Cluster-Version': MIN_CLUSTER_VERSION,
     'X-Etcd-Cluster-ID': context.clusterIdText,
     'X-PeerURLs': context.ownUrls().join(','),

@@ -3,6 +3,7 @@ import { failureText } from '../../../base/failure-text.js'
 import { failpoint } from '../../../base/fault-injection/failpoints.js'
 import { idToHex, type MemberId } from '../../../base/ids.js'
 import { invariant } from '../../../base/invariant.js'
+import { lacksV2Api, parseVersion } from '../../../core/membership/cluster-version.js'
 import type { LogFields } from '../../../ports/log.js'
 import type { Message } from '../../../wire/raftpb.js'
 import { HISTORY_MISMATCH } from '../context/history-id.js'
@@ -219,6 +220,7 @@ class StreamAttempt implements FrameSink {
     peerStatus.ignoresBackendRequests = headers.get('x-server-sends') !== 'backend'
     peerStatus.version = headers.get('x-server-version')
     peerStatus.etcdVersion = peerStatus.program === 'etcd' ? peerStatus.version : undefined
+    peerStatus.lacksV2Api = lacksV2Api(parseVersion(peerStatus.etcdVersion ?? ''))
     peerStatus.onStreamOpened()
     context.log.info('established TCP streaming connection with remote peer', this.#fields())
   }
