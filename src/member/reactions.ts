@@ -158,6 +158,7 @@ export class Reactions {
     events.clusterVersionRestored(old.membership.version, state.membership.version)
     state.store.counts.addAll(old.store.counts)
     authEvents.replaced(old.auth, state.auth)
+    old.v2.retire()
     this.#options.current.replace(state, snapshot.metadata.confState)
     const { membership } = state
     for (const id of before) {

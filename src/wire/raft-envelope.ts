@@ -255,6 +255,14 @@ export function isPlainV2(data: Uint8Array): boolean {
   )
 }
 
+/** The time of an entry that expires v2 keys; undefined, quickly, for any other entry. */
+export function peekV2SyncTime(payload: Uint8Array): bigint | undefined {
+  const data = unwrapV2(payload)
+  const start = methodStart(data)
+  if (start === -1 || data[start + 1] !== 'S'.charCodeAt(0) || !isPlainV2(data)) return undefined
+  return V2Request.decode(data).Time
+}
+
 /**
  * The request id of an entry that starts like a v2 Request; otherwise undefined, quickly for v3.
  */

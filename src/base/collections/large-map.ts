@@ -68,6 +68,11 @@ export class LargeMap<Key extends string | bigint, Value> {
     for (const shard of this.#shards) yield* shard.values()
   }
 
+  /** The values in the order of `values`, which takes several times as long. */
+  valueArray(): Value[] {
+    return ([] as Value[]).concat(...this.#shards.map((shard) => [...shard.values()]))
+  }
+
   *[Symbol.iterator](): Generator<[Key, Value], void> {
     for (const shard of this.#shards) yield* shard
   }

@@ -120,6 +120,7 @@ export type ThresholdName =
   | 'txn/referenced-bytes'
   | 'txn/step-keys'
   | 'txn/unprepared-reads'
+  | 'v2/expiry-step-nodes'
   | 'wal/batch-bytes'
   | 'wal/bulk-bytes'
   | 'wal/large-batch-bytes'

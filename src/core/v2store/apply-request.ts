@@ -98,7 +98,8 @@ export function applyV2Request(store: V2Store, request: V2Operation, nowMs: numb
       return store.delete({ path, nowMs, isDirectory, isRecursive })
     }
     case 'QGET':
-      return store.get({ path, nowMs, isRecursive, isSorted: request.Sorted })
+      // etcd and earlier releases propose these. No client of this member waits for the children.
+      return store.getNode({ path, nowMs })
     case 'SYNC':
       return { kind: 'synced', expired: store.deleteExpiredKeys(request.Time, nowMs) }
     default:

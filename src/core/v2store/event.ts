@@ -54,7 +54,7 @@ function stripPrefix(key: string, prefix: string): string {
 }
 
 /** How nodes are written. */
-interface Style {
+export interface Style {
   /** The prefix to strip from keys. */
   readonly prefix: string
   readonly quoter: Quoter
@@ -94,8 +94,17 @@ function encodePlainFile(node: V2NodeView, prefix: string): string | undefined {
   return `{"key":"${key}","value":"${value}","modifiedIndex":${modifiedIndex},"createdIndex":${createdIndex}}`
 }
 
+/** The JSON of a directory before its first child. */
+export function encodeDirectoryStart(node: V2NodeView, style: Style): string {
+  const start = encodeStart(node, style)
+  return `${start}${commaAfter(start)}"nodes":[`
+}
+
+/** The JSON of a directory after its last child. */
+export const encodeDirectoryEnd = (node: V2NodeView): string => `]${encodeEnd(node)}`
+
 /** A node without children. */
-function encodeLeaf(node: V2NodeView, style: Style): string {
+export function encodeLeaf(node: V2NodeView, style: Style): string {
   const plain = encodePlainFile(node, style.prefix)
   if (plain !== undefined) return plain
   const start = encodeStart(node, style)
@@ -106,18 +115,9 @@ function encodeLeaf(node: V2NodeView, style: Style): string {
 /** Iterative, because users control the depth of the tree. */
 function encodeNode(root: V2NodeView, style: Style): string {
   if (root.nodes === undefined || root.nodes.length === 0) return encodeLeaf(root, style)
-  return encodeNext([root], style, Number.POSITIVE_INFINITY)
-}
-
-/**
- * Pops strings and nodes from the stack `rest` until their JSON has at least `lengthMin`
- * characters.
- */
-function encodeNext(rest: (string | V2NodeView)[], style: Style, lengthMin: number): string {
+  const rest: (string | V2NodeView)[] = [root]
   let out = ''
-  while (out.length < lengthMin) {
-    const next = rest.pop()
-    if (next === undefined) break
+  for (let next = rest.pop(); next !== undefined; next = rest.pop()) {
     if (typeof next === 'string') {
       out += next
       continue
@@ -127,9 +127,8 @@ function encodeNext(rest: (string | V2NodeView)[], style: Style, lengthMin: numb
       out += encodeLeaf(next, style)
       continue
     }
-    const start = encodeStart(next, style)
-    out += `${start}${commaAfter(start)}"nodes":[`
-    rest.push(`]${encodeEnd(next)}`)
+    out += encodeDirectoryStart(next, style)
+    rest.push(encodeDirectoryEnd(next))
     for (let at = nodes.length - 1; at >= 0; at--) {
       const child = nodes[at]
       if (child !== undefined) rest.push(child)
@@ -173,30 +172,4 @@ export function writeFileEvent(event: V2Event, write: WriteText): void {
     writeNode(event.prevNode)
   }
   write(event.refresh ? ',"refresh":true}' : '}')
-}
-
-/** Produces the JSON of `encodeV2Event` in chunks, for events with many nodes. */
-export class V2EventChunks {
-  readonly #style: Style
-  readonly #rest: (string | V2NodeView)[]
-
-  constructor({ action, node }: Pick<V2Event, 'action' | 'node'>, keyPrefix: string) {
-    this.#style = { prefix: keyPrefix, quoter: new Quoter() }
-    this.#rest = ['}', node, `{"action":"${action}","node":`]
-  }
-
-  /** Whether nothing follows. */
-  get isEnd(): boolean {
-    return this.#rest.length === 0
-  }
-
-  /** Whether all so far is ASCII. */
-  get isAscii(): boolean {
-    return this.#style.quoter.isAscii
-  }
-
-  /** The next chunk: at least `lengthMin` characters, or all that remain. */
-  next(lengthMin: number): string {
-    return encodeNext(this.#rest, this.#style, lengthMin)
-  }
 }

@@ -2,6 +2,7 @@
 import { type LargeBytes, measureChunks } from '../../base/bytes/large-bytes.js'
 import { compareGo, quoteExact } from '../../base/format/go-json.js'
 import { formatRfc3339Nano } from '../../base/format/rfc3339.js'
+import { SORT_SLICE_COST, sortInSlices } from '../../base/scheduling/sliced-sort.js'
 import type { SlicedWork } from '../../base/scheduling/sliced-work.js'
 import type { EventHistory } from './event-history.js'
 import { KEY_DEPTH_MAX } from './key-depth.js'
@@ -17,8 +18,6 @@ import { TextChunks, type WriteText, writeQuoted } from './text-chunks.js'
 const UNREADABLE_DEPTH = 5000
 /** The namespace is one level more than a key has. */
 const TOP_DEPTH_MAX = KEY_DEPTH_MAX + 1
-/** Sorting yields after this many steps. */
-const SLICE_STEPS = 16_384
 
 function encodeExpiry(expiry: Expiry | undefined): string {
   if (expiry === undefined) return PERMANENT
@@ -50,10 +49,10 @@ export class FrozenStore {
     let directoryDepth = 0
     for (let at = 0, levelEnd = 1; at < nodes.length; at++) {
       if (at === levelEnd) [depth, levelEnd] = [depth + 1, nodes.length]
-      const { children } = nodes[at] as TreeNode
-      if (children === undefined) continue
+      const node = nodes[at] as TreeNode
+      if (!node.isDirectory) continue
       directoryDepth = depth
-      for (const child of children.values()) nodes.push(child)
+      for (const child of node.childArray()) nodes.push(child)
     }
     const { length } = nodes
     const firstChild = new Uint32Array(length + 1)
@@ -86,33 +85,23 @@ export class FrozenStore {
     return yield* measureChunks(() => this.#chunks(order))
   }
 
-  /**
-   * The indexes of the nodes, with the children of each directory sorted by name, as Go sorts a
-   * map. A merge sort, because the built-in sort cannot yield.
-   */
+  /** The indexes of the nodes, with each directory's children sorted by name, as Go sorts a map. */
   *#sorted(): SlicedWork<Uint32Array> {
     const nodes = this.#nodes
     const order = new Uint32Array(nodes.length).map((_, at) => at)
-    const left = new Uint32Array(nodes.length)
-    const pathOf = (node: number | undefined): string => (nodes[node as number] as TreeNode).path
-    let steps = 0
+    const pathOf = (node: number): string => (nodes[node] as TreeNode).path
+    let cost = 0
     for (let parent = 0; parent < nodes.length; parent++) {
       const first = this.#firstChild[parent] as number
       const last = this.#firstChild[parent + 1] as number
       if (last - first < 2) continue
       const nameStart = pathOf(first).lastIndexOf('/') + 1
-      for (let width = 1; width < last - first; width *= 2) {
-        for (let start = first; start + width < last; start += 2 * width) {
-          const end = Math.min(start + 2 * width, last)
-          for (let at = 0; at < width; at++) left[at] = order[start + at] as number
-          for (let to = start, from = 0, right = start + width; from < width; to++) {
-            const isRight =
-              right < end && compareGo(pathOf(order[right]), pathOf(left[from]), nameStart) < 0
-            order[to] = (isRight ? order[right++] : left[from++]) as number
-            if (++steps % SLICE_STEPS === 0) yield
-          }
-        }
-      }
+      const compare = (a: number, b: number): number => compareGo(pathOf(a), pathOf(b), nameStart)
+      yield* sortInSlices(order.subarray(first, last), compare)
+      cost += (last - first) * Math.log2(last - first)
+      if (cost < SORT_SLICE_COST) continue
+      cost = 0
+      yield
     }
     return order
   }

@@ -32,3 +32,8 @@ export const childPath = (parent: string, name: string): string =>
  */
 export const isHiddenBelow = (watchedPath: string, eventPath: string): boolean =>
   `/${eventPath.slice(watchedPath.length)}`.includes('/_')
+
+/** Whether the clean `path` is `directory` or one of its descendants. */
+export const isAtOrBelow = (path: string, directory: string): boolean =>
+  path.startsWith(directory) &&
+  (path.length === directory.length || path[directory.length] === '/' || directory === '/')

@@ -1,8 +1,8 @@
 /** A node of the v2 tree: a file or a directory. Changed by the store only. */
+import { LargeMap } from '../../base/collections/large-map.js'
 import { compareGo, isPlainText } from '../../base/format/go-json.js'
 import { invariant } from '../../base/invariant.js'
 import type { V2NodeView } from './event.js'
-import { nameOf } from './node-path.js'
 
 /** When a node expires. `text` is another server's formatting, kept to write it back unchanged. */
 export interface Expiry {
@@ -10,6 +10,9 @@ export interface Expiry {
   readonly ns: bigint
   readonly text?: string | undefined
 }
+
+/** A larger directory gets a `LargeMap`, which would add a third to the memory of a small one. */
+const MAP_CHILDREN_MAX = 4096
 
 const NANOS_PER_SECOND = 1_000_000_000n
 
@@ -27,10 +30,12 @@ export class TreeNode {
   /** `undefined` = permanent. */
   expiry: Expiry | undefined
   /** Children by name; `undefined` = this is a file. */
-  readonly children: Map<string, TreeNode> | undefined
+  children: Map<string, TreeNode> | LargeMap<string, TreeNode> | undefined
   parent: TreeNode | undefined
   /** Index in the TTL heap; -1 = not in it. Only the heap writes this. */
   heapIndex = -1
+  /** Approximate memory of this node and its descendants. Only the tree writes this. */
+  bytes = 0
 
   constructor(options: {
     readonly path: string
@@ -68,9 +73,15 @@ export class TreeNode {
     return this.children !== undefined
   }
 
+  /** A new array of the children. Cost: a few milliseconds for a million. */
+  childArray(): TreeNode[] {
+    const { children } = this
+    return children instanceof LargeMap ? children.valueArray() : [...(children?.values() ?? [])]
+  }
+
   /** Hidden nodes are left out of listings; their own path works. */
   get isHidden(): boolean {
-    return nameOf(this.path).startsWith('_')
+    return this.path[this.path.lastIndexOf('/') + 1] === '_'
   }
 
   /**
@@ -162,6 +173,11 @@ export class TreeNode {
   /** Adds `child` under `name`, replacing any existing child. */
   adopt(name: string, child: TreeNode): void {
     invariant(this.children !== undefined, 'only a directory has children')
+    if (this.children.size === MAP_CHILDREN_MAX && this.children instanceof Map) {
+      const large = new LargeMap<string, TreeNode>()
+      for (const [known, node] of this.children) large.set(known, node)
+      this.children = large
+    }
     this.children.set(name, child)
     child.parent = this
   }

@@ -37,6 +37,14 @@ export interface Compared {
 export interface GetOptions extends Timed {
   readonly isRecursive: boolean
   readonly isSorted: boolean
+  readonly listsHidden?: boolean | undefined
+}
+
+export interface ListOptions extends GetOptions {
+  /** Stripped from every key in the JSON. */
+  readonly keyPrefix: string
+  /** A file with a longer value is listed like a directory. */
+  readonly valueLengthMax: number
 }
 
 export interface SetOptions extends Timed, Expiring {

@@ -2,6 +2,7 @@
 
 import { crc32c } from '../../base/bytes/crc32c.js'
 import { chunksOf, type LargeBytes } from '../../base/bytes/large-bytes.js'
+import { LargeMap } from '../../base/collections/large-map.js'
 import { JsonReader, type OnLongString } from '../../base/format/json-reader.js'
 import { formatRfc3339Nano, parseRfc3339 } from '../../base/format/rfc3339.js'
 import { runAtOnce, type SlicedWork } from '../../base/scheduling/sliced-work.js'
@@ -264,9 +265,9 @@ function parseStatistics(value: unknown): Statistics {
 
 /** Makes equal long strings share their memory, because events repeat the tree's values. */
 function sharing(): OnLongString {
-  const byChecksum = new Map<number, string>()
+  const byChecksum = new LargeMap<bigint, string>()
   return (text, literal) => {
-    const checksum = crc32c(literal)
+    const checksum = BigInt(crc32c(literal))
     const known = byChecksum.get(checksum)
     if (known === text) return known
     byChecksum.set(checksum, text)

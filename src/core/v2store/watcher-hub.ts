@@ -122,6 +122,9 @@ export class WatcherHub {
     return this.#count
   }
 
+  /** The paths that have watchers. */
+  readonly paths = (): Iterable<string> => this.#watchers.keys()
+
   /**
    * Registers a watcher, or serves it from the history. Error 401 when the index is no longer kept.
    */

@@ -33,6 +33,7 @@ import type { AuthEvents } from './auth-events.js'
 import { encodeConfState } from './conf-state-row.js'
 import type { PlaintextPasswords } from './plaintext-passwords.js'
 import { changesNothing, unknownEntryText } from './unknown-entries.js'
+import { hasMoreToExpire } from './v2-expiry.js'
 
 const LAST_VOTER = { kind: 'refused', error: 'LAST_VOTER' } as const
 
@@ -71,6 +72,10 @@ export class EntryApplier {
   isReady(entry: Entry, resume: () => void): boolean {
     const { plainPasswords } = this.#options
     const { state } = this.#options.current
+    if (hasMoreToExpire(state.v2, entry, this.#options.clock)) {
+      state.backend.rows.defer(resume)
+      return false
+    }
     if (entry.index <= state.backend.consistentIndex) return true
     if (entry.type !== 'EntryNormal' || !isTxnOrRevoke(entry.data))
       return plainPasswords.isReady(entry, resume)

@@ -291,10 +291,10 @@ describe('the fast path', () => {
       isDirectory: false,
     })
     let reads = 0
-    const get = server.source.current.get.bind(server.source.current)
-    server.source.current.get = (options) => {
+    const readNode = server.source.current.read.bind(server.source.current)
+    server.source.current.read = (options) => {
       reads++
-      return get(options)
+      return readNode(options)
     }
     const socket = open(fastPathPort)
     await once(socket, 'connect')

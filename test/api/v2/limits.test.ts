@@ -60,6 +60,7 @@ function get(key: string, query = '', authorization = '') {
     authorization,
     socket,
     send,
+    drop: () => client.close(),
     beginWatch: begin,
     beginChunked: begin,
   } as unknown as Reply
@@ -129,6 +130,25 @@ test('large responses reserve their memory until they are read or closed', async
   listing.close()
   await readAll(file)
   expect(JSON.parse(file.text).node.value).toHaveLength(800_000)
+  expect(budget.bytesOf('responses')).toBe(0)
+})
+
+test('a stalled listing keeps its state, until that exceeds the budget', async () => {
+  const fill = (letter: string): void => {
+    for (let at = 0; at < 20; at++) set(`/dir/${at}`, letter.repeat(50_000))
+  }
+  fill('a')
+  const kept = get('/dir', 'sorted=true')
+  fill('b')
+  await readAll(kept)
+  const { nodes } = JSON.parse(kept.text).node as { nodes: { value: string }[] }
+  expect(nodes.map(({ value }) => value[0]).join('')).toBe('a'.repeat(20))
+
+  const clients = [get('/dir'), get('/dir')]
+  fill('c')
+  await worksUntil('one is disconnected', () => clients.some(({ state }) => state === 'closed'))
+  for (const client of clients) await readAll(client)
+  expect(clients.map(({ state }) => state).sort()).toEqual(['closed', 'ended'])
   expect(budget.bytesOf('responses')).toBe(0)
 })
 

@@ -26,6 +26,7 @@ test.each([
         expect(map.size).toBe(model.size)
       }
       expect(new Map(map)).toEqual(model)
+      expect(map.valueArray()).toEqual([...map.values()])
       expect([...map.values()]).toEqual([...map.keys()].map((key) => model.get(key)))
       const chunks = [...map.sortedKeyChunks()]
       expect(chunks.flat()).toEqual([...model.keys()].sort((a, b) => (a < b ? -1 : 1)))

@@ -4,12 +4,7 @@ import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { isPlainText, Quoter } from '../../../src/base/format/go-json.js'
 import { formatRfc3339Nano } from '../../../src/base/format/rfc3339.js'
-import {
-  encodeV2Event,
-  type V2Event,
-  V2EventChunks,
-  type V2NodeView,
-} from '../../../src/core/v2store/event.js'
+import { encodeV2Event, type V2Event, type V2NodeView } from '../../../src/core/v2store/event.js'
 
 /** Text in which Go and JavaScript escape the same. */
 const text = fc.string({ unit: fc.constantFrom('a', '/', '_', '"', '\\', '\n', 'é', '😀', ' ') })
@@ -95,19 +90,6 @@ test.each<Partial<V2NodeView>>([
   const node = { ...file, modifiedIndex: 2, createdIndex: 1, ...change }
   const encoded = encodeV2Event({ action: 'get', node, etcdIndex: 2, refresh: false }, '/1')
   expect(encoded).toBe(JSON.stringify({ action: 'get', node: shown(node, '/1') }))
-})
-
-test('chunked encoding gives the same JSON', () => {
-  fc.assert(
-    fc.property(event, fc.integer({ min: 1, max: 200 }), ({ action, node }, lengthMin) => {
-      const pieces = new V2EventChunks({ action, node }, '/1')
-      let text = ''
-      while (!pieces.isEnd) text += pieces.next(lengthMin)
-      const whole = { action, node, etcdIndex: 1, refresh: false }
-      expect(text).toBe(encodeV2Event(whole, '/1'))
-      expect(pieces.isAscii).toBe(Buffer.byteLength(text) === text.length)
-    }),
-  )
 })
 
 test('a node with only its indexes omits all other fields', () => {

@@ -52,6 +52,7 @@ const CHOICES: Readonly<Record<ThresholdName, readonly number[]>> = {
   'txn/referenced-bytes': BYTES,
   'txn/step-keys': KEYS,
   'txn/unprepared-reads': [-1],
+  'v2/expiry-step-nodes': [1],
   'wal/batch-bytes': [16, 256],
   'wal/bulk-bytes': [100, 1000],
   'wal/large-batch-bytes': BYTES,

@@ -1,0 +1,15 @@
+import type { V2Store } from '../../core/v2store/store.js'
+import type { Clock } from '../../ports/clock.js'
+import { peekV2SyncTime } from '../../wire/raft-envelope.js'
+import type { Entry } from '../../wire/raftpb.js'
+
+/**
+ * Expires some of the v2 keys that the next entry expires, and returns whether more remain. Reads
+ * and snapshots may see the store between two steps: each expiry is an event with its own index,
+ * and applying the entry to such a state gives the same result.
+ */
+export function hasMoreToExpire(v2: V2Store, entry: Entry, clock: Pick<Clock, 'wallMs'>): boolean {
+  if (!v2.hasTtlKeys || entry.type !== 'EntryNormal') return false
+  const timeNs = peekV2SyncTime(entry.data)
+  return timeNs !== undefined && !v2.expireStep(timeNs, clock.wallMs())
+}
