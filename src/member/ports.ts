@@ -97,6 +97,7 @@ type PromoteResult =
         | 'MEMBER_NOT_FOUND'
         | 'MEMBER_NOT_LEARNER'
         | 'LEARNER_NOT_READY'
+        | 'PERMISSION_DENIED'
         | 'NO_LEADER'
         | 'TIMEOUT'
     }

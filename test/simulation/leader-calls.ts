@@ -112,6 +112,15 @@ export function simulatedLeaderCalls(
         urls,
         (member, answer) => {
           if (!member.isLeader) answer(late)
+          // Half of the learners are promoted as with authentication enabled, without a token.
+          else if (id % 2n === 0n)
+            member.members.denyPromotion(id, (outcome) =>
+              answer(
+                outcome.kind === 'failed' && outcome.code === 'PERMISSION_DENIED'
+                  ? { kind: 'failed', code: outcome.code }
+                  : late,
+              ),
+            )
           else
             member.members.promote(id, (outcome) =>
               answer(outcome.kind === 'changed' ? outcome : late),

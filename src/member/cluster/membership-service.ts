@@ -185,52 +185,78 @@ export class MembershipService {
   }
 
   /**
-   * Promotes a learner. Only the leader knows its progress, so a follower forwards the request with
-   * the caller's token. The leader first applies the committed entries, because another member may
-   * already have acknowledged the learner's addition.
+   * Promotes a learner for an authorized caller. Only the leader knows its progress, so a follower
+   * forwards the request with the caller's token.
    */
   promote(id: MemberId, done: MembershipDone, token?: string, client?: WaitingCaller): void {
+    this.#whenLeaderHasApplied(this.#counting(done), () => {
+      if (!this.#options.leadership.isLeader) {
+        this.#forwardPromotion(id, done, token, client)
+        return
+      }
+      const end = this.#counting(done)
+      const refusal = this.#promotionRefusal(id)
+      if (refusal === undefined) this.#proposePromotion(id, end, client)
+      else end({ kind: 'failed', code: refusal })
+    })
+  }
+
+  /**
+   * Fails a promotion for a caller without permission. The code is PERMISSION_DENIED only if this
+   * member is the leader and `promote` would propose the change.
+   */
+  denyPromotion(id: MemberId, done: MembershipDone): void {
+    this.#whenLeaderHasApplied(done, () => {
+      const refusal = this.#options.leadership.isLeader ? this.#promotionRefusal(id) : 'NOT_LEADER'
+      done({ kind: 'failed', code: refusal ?? 'PERMISSION_DENIED' })
+    })
+  }
+
+  /**
+   * A leader first applies the committed entries, because another member may already have
+   * acknowledged the learner's addition. A follower proceeds at once.
+   */
+  #whenLeaderHasApplied(fail: MembershipDone, proceed: () => void): void {
     const { leadership, leases, loop, node, scheduler } = this.#options
     const mustWait =
       leadership.isLeader && (leases.isUnconfirmed || loop.appliedIndex < node.committed)
     if (!mustWait) {
-      this.#promoteNow(id, done, token, client)
+      proceed()
       return
     }
     leases.confirmLeadership((failure) => {
-      if (failure !== undefined && failure !== 'NOT_LEADER') {
-        this.#counting(done)({ kind: 'failed', code: failure })
-        return
-      }
+      if (failure !== undefined && failure !== 'NOT_LEADER') fail({ kind: 'failed', code: failure })
       // Raft learns the applied index only after the reads have run, and rejects a change until
       // then.
-      scheduler.soon(() => this.#promoteNow(id, done, token, client))
+      else scheduler.soon(proceed)
     })
   }
 
-  #promoteNow(
+  /**
+   * A caller that is identified by its certificate has no token, and a token may have expired on
+   * the leader. The leader then only checks the learner, and this member proposes the change.
+   */
+  #forwardPromotion(
     id: MemberId,
     done: MembershipDone,
     token: string | undefined,
     client: WaitingCaller | undefined,
   ): void {
-    const { leaderCalls, leadership } = this.#options
-    const { state } = this.#options.current
-    if (!leadership.isLeader) {
-      const urls = state.membership.member(leadership.leaderId)?.peerUrls
-      if (urls === undefined) done({ kind: 'failed', code: 'NO_LEADER' })
-      else if (isCallerGone(client)) done({ kind: 'failed', code: 'CANCELED' })
-      else leaderCalls.promote(urls, id, done, token)
-      return
+    const { current, leaderCalls, leadership } = this.#options
+    const urls = current.state.membership.member(leadership.leaderId)?.peerUrls
+    const onResponse: MembershipDone = (outcome) => {
+      if (outcome.kind === 'failed' && outcome.code === 'PERMISSION_DENIED')
+        this.#proposePromotion(id, done, client)
+      else done(outcome)
     }
-    const end = this.#counting(done)
-    const member = state.membership.member(id)
-    const refusal = member === undefined ? 'MEMBER_NOT_FOUND' : this.#promotionRefusal(member)
-    if (refusal !== undefined) end({ kind: 'failed', code: refusal })
-    else {
-      const context = encodePromoteContext(id)
-      this.#propose({ type: 'ConfChangeAddNode', nodeId: id, context, client }, end)
-    }
+    if (urls === undefined) done({ kind: 'failed', code: 'NO_LEADER' })
+    else if (isCallerGone(client)) done({ kind: 'failed', code: 'CANCELED' })
+    else leaderCalls.promote(urls, id, onResponse, token)
+  }
+
+  #proposePromotion(id: MemberId, done: MembershipDone, client?: WaitingCaller): void {
+    const context = encodePromoteContext(id)
+    this.#propose({ type: 'ConfChangeAddNode', nodeId: id, context, client }, done)
   }
 
   /** Wraps `done` to count the outcome in `promotions`. */
@@ -249,12 +275,12 @@ export class MembershipService {
    * must ensure that this member has caught up.
    */
   promoteSelf(done: MembershipDone): void {
-    const { id } = this.#options
-    const context = encodePromoteContext(id)
-    this.#propose({ type: 'ConfChangeAddNode', nodeId: id, context }, done)
+    this.#proposePromotion(this.#options.id, done)
   }
 
-  #promotionRefusal(member: ClusterMember): ErrorCode | undefined {
+  #promotionRefusal(id: MemberId): ErrorCode | undefined {
+    const member = this.#options.current.state.membership.member(id)
+    if (member === undefined) return 'MEMBER_NOT_FOUND'
     if (!member.isLearner) return 'MEMBER_NOT_LEARNER'
     const { progress } = this.#options.node.status()
     const learnerMatch = progress.get(member.id)?.match

@@ -30,6 +30,12 @@ const PEER_PATH = '/members/overview/'
 /** The largest response has the metrics of 1,000 tenants with long names, about 2 MB. */
 const RESPONSE_BYTES_MAX = 4 * 1024 * 1024
 
+/**
+ * What a caller of the peer port may read. `open-metrics` is what `/metrics` shows without a login:
+ * no keys and no tenant names.
+ */
+export type OverviewScope = 'all' | 'open-metrics' | 'none'
+
 interface MemberOverviewOptions {
   readonly member: Member
   readonly transport: PeerTransport
@@ -79,25 +85,23 @@ export class MemberOverview implements OverviewSource {
     return { outcome: 'ANSWERED', text, timeMs: Math.round(clock.wallMs()) }
   }
 
-  /**
-   * The response to a peer's request; undefined for any other path. With authentication enabled,
-   * keys and tenant names are shared only with a peer that presented a certificate.
-   */
+  /** The response to a peer's request; undefined for a path that is not served to that peer. */
   async respondToPeer(
     path: string,
-    hasCertificate: boolean,
+    scope: OverviewScope,
   ): Promise<Uint8Array | 'refused' | undefined> {
-    const isTrusted = hasCertificate || !this.#options.member.auth.isEnabled
+    if (path === `${PEER_PATH}slow-requests`)
+      return scope === 'all'
+        ? SlowRequestsResponse.encode({ requests: this.slowRequests() })
+        : 'refused'
+    if (scope === 'none') return undefined
     switch (path) {
       case `${PEER_PATH}history`:
         return HistoryResponse.encode(this.history())
       case `${PEER_PATH}revisions`:
         return RevisionsResponse.encode({ marks: this.revisions() })
       case `${PEER_PATH}metrics`:
-        return MetricsResponse.encode(await this.metrics(isTrusted))
-      case `${PEER_PATH}slow-requests`:
-        if (!isTrusted) return 'refused'
-        return SlowRequestsResponse.encode({ requests: this.slowRequests() })
+        return MetricsResponse.encode(await this.metrics(scope === 'all'))
       default:
         return undefined
     }

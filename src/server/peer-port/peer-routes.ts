@@ -1,6 +1,6 @@
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import { versionJson } from '../../api/ops/ops-routes.js'
-import { errors } from '../../base/errors.js'
+import { type ErrorCode, errors } from '../../base/errors.js'
 import { failureText } from '../../base/failure-text.js'
 import { passFailpoint } from '../../base/fault-injection/failpoints.js'
 import { idToHex, leaseId, memberId } from '../../base/ids.js'
@@ -8,6 +8,7 @@ import { SERVER_VERSION } from '../../base/version.js'
 import { encodeMembers, isStarted } from '../../core/membership/cluster-member.js'
 import { encodeSilenceReport } from '../../core/membership/dead-members.js'
 import { claimedVersion, hasReachedTarget } from '../../core/membership/downgrade.js'
+import type { MembershipOutcome } from '../../member/cluster/membership-service.js'
 import { type RenewBatchOptions, renewBatch } from '../../member/lease/renew-batch.js'
 import type { Member } from '../../member/member.js'
 import {
@@ -23,6 +24,7 @@ import {
   LeaseBatchResponse,
   LeaseInternalRequest,
   LeaseInternalResponse,
+  PROMOTION_DENIED,
   SILENCES_PATH,
 } from '../../net/peer/calls/leader-calls.js'
 import { FORCED_REMOVALS_HEADER, MEMBER_ID_HEADER } from '../../net/peer/protocol/peer-headers.js'
@@ -57,6 +59,17 @@ const PROMOTE = '/members/promote/'
 const NOT_CAUGHT_UP = text(408, 'waiting for node to catch up its applied index has timed out')
 const UNDECODABLE = text(400, 'error unmarshalling request')
 const GET_ONLY: RouteResponse = { ...text(405, 'Method Not Allowed'), allow: 'GET' }
+const INTERNAL_ERROR: RouteResponse = {
+  status: 500,
+  type: JSON_TYPE,
+  body: '{"message":"Internal Server Error"}\n',
+}
+const PROMOTION_FAILURES: Partial<Record<ErrorCode, RouteResponse>> = {
+  MEMBER_NOT_FOUND: text(404, 'membership: ID not found'),
+  MEMBER_NOT_LEARNER: text(412, 'membership: can only promote a learner member'),
+  LEARNER_NOT_READY: text(412, errors.LEARNER_NOT_READY.message),
+  PERMISSION_DENIED: text(403, PROMOTION_DENIED),
+}
 
 /** The revision of a hash request (0 = current); undefined if the request is invalid. */
 function parseHashRevision(body: Uint8Array): number | undefined {
@@ -75,26 +88,25 @@ type OverviewHandler = (
   request: IncomingMessage,
 ) => Promise<Uint8Array | 'refused' | undefined>
 
+export interface PeerRoutesOptions {
+  readonly member: Member
+  readonly versions: Parameters<typeof versionJson>[0]
+  readonly log: Log
+  readonly overview: OverviewHandler
+  /** Whether the caller may promote a learner. */
+  readonly mayPromote: (request: IncomingMessage) => Promise<boolean>
+  /** The value of FORCED_REMOVALS_HEADER; '' = none. */
+  readonly forcedRemovals: string
+}
+
 /** The routes of the peer port other than `/raft`. */
 export class PeerRoutes {
+  readonly #options: PeerRoutesOptions
   readonly #member: Member
-  readonly #versions: Parameters<typeof versionJson>[0]
-  readonly #log: Log
-  readonly #overview: OverviewHandler
-  readonly #forcedRemovals: string
 
-  constructor(
-    member: Member,
-    versions: Parameters<typeof versionJson>[0],
-    log: Log,
-    overview: OverviewHandler = async () => undefined,
-    forcedRemovals = '',
-  ) {
-    this.#member = member
-    this.#versions = versions
-    this.#log = log
-    this.#overview = overview
-    this.#forcedRemovals = forcedRemovals
+  constructor(options: PeerRoutesOptions) {
+    this.#options = options
+    this.#member = options.member
   }
 
   handle(request: IncomingMessage, response: ServerResponse): void {
@@ -102,7 +114,8 @@ export class PeerRoutes {
       const { status, type, body, allow, hasClusterHeaders } = result
       const { clusterId, id } = this.#member
       const cluster = ['X-Etcd-Cluster-Id', idToHex(clusterId), MEMBER_ID_HEADER, idToHex(id)]
-      if (this.#forcedRemovals !== '') cluster.push(FORCED_REMOVALS_HEADER, this.#forcedRemovals)
+      const { forcedRemovals } = this.#options
+      if (forcedRemovals !== '') cluster.push(FORCED_REMOVALS_HEADER, forcedRemovals)
       const headers = [
         'Content-Type',
         type,
@@ -114,7 +127,7 @@ export class PeerRoutes {
       writeRawResponse(response, status, headers, body)
     })
     responded.catch((error: unknown) => {
-      this.#log.error('failed to respond to a peer', { error: failureText(error) })
+      this.#options.log.error('failed to respond to a peer', { error: failureText(error) })
       response.destroy()
     })
   }
@@ -160,14 +173,14 @@ export class PeerRoutes {
       default:
         if (!path.startsWith(PROMOTE)) return this.#overviewResponse(path, request)
         return {
-          ...(await this.#promote(path.slice(PROMOTE.length), method)),
+          ...(await this.#promote(path.slice(PROMOTE.length), request)),
           hasClusterHeaders: true,
         }
     }
   }
 
   async #overviewResponse(path: string, request: IncomingMessage): Promise<RouteResponse> {
-    const body = request.method === 'GET' ? await this.#overview(path, request) : undefined
+    const body = request.method === 'GET' ? await this.#options.overview(path, request) : undefined
     if (body === undefined) return text(404, '404 page not found')
     if (body === 'refused') return text(403, 'Forbidden')
     return { status: 200, type: 'application/protobuf', body, hasClusterHeaders: true }
@@ -220,8 +233,8 @@ export class PeerRoutes {
     const serverVersion = claimedVersion(this.#member.membership)
     const text = versionJson({
       serverVersion,
-      clusterVersion: () => this.#versions.clusterVersion(),
-      storageVersion: () => this.#versions.storageVersion(),
+      clusterVersion: () => this.#options.versions.clusterVersion(),
+      storageVersion: () => this.#options.versions.storageVersion(),
     })
     return serverVersion === SERVER_VERSION
       ? text
@@ -347,28 +360,22 @@ export class PeerRoutes {
     })
   }
 
-  #promote(digits: string, method: string | undefined): Promise<RouteResponse> | RouteResponse {
-    if (method !== 'POST') return text(405, 'Method Not Allowed')
+  /**
+   * A caller without permission only learns whether the learner is ready. A follower that has no
+   * token to forward then proposes the promotion itself.
+   */
+  async #promote(digits: string, request: IncomingMessage): Promise<RouteResponse> {
+    if (request.method !== 'POST') return text(405, 'Method Not Allowed')
     if (!/^\d{1,20}$/.test(digits)) return text(404, `member ${digits} not found in cluster`)
     const id = memberId(BigInt(digits))
-    return new Promise((resolve) => {
-      this.#member.members.promote(id, (outcome) => {
-        if (outcome.kind === 'changed') {
-          resolve({
-            status: 200,
-            type: JSON_TYPE,
-            body: `${encodeMembers(this.#member.membership.members())}\n`,
-            hasClusterHeaders: true,
-          })
-        } else if (outcome.code === 'MEMBER_NOT_FOUND')
-          resolve(text(404, 'membership: ID not found'))
-        else if (outcome.code === 'MEMBER_NOT_LEARNER')
-          resolve(text(412, 'membership: can only promote a learner member'))
-        else if (outcome.code === 'LEARNER_NOT_READY')
-          resolve(text(412, errors.LEARNER_NOT_READY.message))
-        else
-          resolve({ status: 500, type: JSON_TYPE, body: '{"message":"Internal Server Error"}\n' })
-      })
+    const { members } = this.#member
+    const isAllowed = await this.#options.mayPromote(request)
+    const outcome = await new Promise<MembershipOutcome>((resolve) => {
+      if (isAllowed) members.promote(id, resolve)
+      else members.denyPromotion(id, resolve)
     })
+    if (outcome.kind === 'failed') return PROMOTION_FAILURES[outcome.code] ?? INTERNAL_ERROR
+    const body = `${encodeMembers(this.#member.membership.members())}\n`
+    return { status: 200, type: JSON_TYPE, body }
   }
 }

@@ -1,18 +1,21 @@
 // Goal: with authentication enabled, a learner can be promoted through our follower while etcd
-// leads. Method: etcdctl as root.
-import { afterAll, expect, test } from 'vitest'
+// leads, and the reverse. Method: etcdctl as root.
+import { afterEach, expect, test } from 'vitest'
 import { Cluster } from '../support/cluster.js'
 import { logsOnFailure } from '../support/logs-on-failure.js'
 import { describeWith } from '../support/requirements.js'
 import { until } from '../support/until.js'
 
-describeWith(['etcd-3.7', 'etcdctl', 'daemon'], 'an etcd leader with authentication', () => {
+describeWith(['etcd-3.7', 'etcdctl', 'daemon'], 'a leader with authentication', () => {
   let cluster: Cluster
   logsOnFailure(() => cluster)
-  afterAll(() => cluster?.destroy())
+  afterEach(() => cluster?.destroy())
 
-  test('accepts a promotion that our follower forwards', async () => {
-    cluster = await Cluster.start({ name: 'promotion', kinds: ['etcd-3.7', 'ours'] })
+  test.each([
+    ['etcd-3.7', 'ours'],
+    ['ours', 'etcd-3.7'],
+  ] as const)('%s accepts a promotion that %s forwards', async (...kinds) => {
+    cluster = await Cluster.start({ name: 'promotion', kinds })
     const [leader, at] = cluster.members
     if (leader === undefined || at === undefined) throw new Error('no members')
     await cluster.moveLeader(leader)

@@ -1,4 +1,4 @@
-// Goal: each port accepts the same clients as in etcd 3.5, before and after the member has joined.
+// Goal: each port accepts the same clients as in etcd, before and after the member has joined.
 // Method: the same flags and client for both programs; the client's output must be equal.
 import { execFile } from 'node:child_process'
 import { existsSync, rmSync } from 'node:fs'
@@ -12,7 +12,9 @@ import { freePort } from '../support/ports.js'
 import { describeWith } from '../support/requirements.js'
 import { until, untilReady } from '../support/until.js'
 
-describeWith(['daemon', 'etcd-3.5', 'etcdctl-3.5', 'openssl'], 'the ports of a member', () => {
+const NEEDS = ['daemon', 'etcd-3.5', 'etcd-3.7', 'etcdctl-3.5', 'openssl'] as const
+
+describeWith(NEEDS, 'the ports of a member', () => {
   const directory = temporaryDirectory('doors')
   const members: MemberProcess[] = []
   let tls: readonly string[]
@@ -71,17 +73,20 @@ describeWith(['daemon', 'etcd-3.5', 'etcdctl-3.5', 'openssl'], 'the ports of a m
     }
   })
 
-  test('the peer port serves the client API in plaintext, but not over TLS', async () => {
+  test('the peer port does not serve the client API, with or without TLS', async () => {
     const { cert, key, ca } = files
     const flags = ['--peer-cert-file', cert, '--peer-key-file', key, '--peer-trusted-ca-file', ca]
-    for (const kind of ['etcd-3.5', 'ours'] as const) {
+    for (const kind of ['etcd-3.7', 'ours'] as const) {
       const plain = await start(kind, { name: 'plain' })
       const secure = await start(kind, { name: 'secure', peers: 'https', flags })
       await serves(plain)
       await serves(secure)
-      expect(await ask(plain.options.peerUrl, ['get', 'a']), kind).toBe('b')
-      const refused = await ask(secure.options.peerUrl, [...tls, 'get', 'a'], '2s')
-      expect(refused, kind).toBe('Error: context deadline exceeded')
+      const refused = await Promise.all([
+        ask(plain.options.peerUrl, ['get', 'a'], '2s'),
+        ask(secure.options.peerUrl, [...tls, 'get', 'a'], '2s'),
+      ])
+      expect(refused, kind).toEqual(Array(2).fill('Error: context deadline exceeded'))
+      if (kind === 'ours') expect(plain.log()).toContain('the peer port does not serve gRPC')
       await Promise.all([plain.kill(), secure.kill()])
     }
   })

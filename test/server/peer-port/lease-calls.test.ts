@@ -26,7 +26,7 @@ async function setup(isLeader = true) {
       if (id !== SLOW) done(id === MISSING ? NOT_FOUND : RENEWED)
     },
   })
-  const routes = new PeerRoutes(member, optionsWith({}), optionsWith({}))
+  const routes = new PeerRoutes(optionsWith({ member, forcedRemovals: '' }))
   const counts = { connections: 0 }
   const server = createServer({ keepAliveTimeout: 0 }, (request, response) =>
     routes.handle(request, response),

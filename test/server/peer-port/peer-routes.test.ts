@@ -25,7 +25,7 @@ const BROKEN_MEMBER = {
 
 async function send(path: string, body: string) {
   const log = new KeptLog()
-  const routes = new PeerRoutes(BROKEN_MEMBER, optionsWith({}), log)
+  const routes = new PeerRoutes(optionsWith({ member: BROKEN_MEMBER, log, forcedRemovals: '' }))
   const server = createServer((incoming, response) => routes.handle(incoming, response))
   await once(server.listen(0, '127.0.0.1'), 'listening')
   onTestFinished(() => server.close().closeAllConnections())

@@ -62,9 +62,8 @@ export function simulatedJoinPorts(
       { timeoutMs }: { readonly timeoutMs: number },
     ): Promise<Response> => {
       const response = await request<unknown>(endpoint, timeoutMs, (to, respond) => {
-        // A peer port serves gRPC too, from the same moment as the client port.
-        if (to.isServingClients) serveCall(to.node, path, sent, respond)
-        else if (to.node.peerUrls.includes(endpoint)) respond(REFUSED)
+        if (to.node.peerUrls.includes(endpoint)) respond(REFUSED)
+        else if (to.isServingClients) serveCall(to.node, path, sent, respond)
       })
       if (response instanceof ClientError) throw response
       return response as Response

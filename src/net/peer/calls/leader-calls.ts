@@ -191,11 +191,15 @@ export async function postLeaseTimeToLive(
   throw new DaemonError('INTERNAL', { cause: new Error('lease: TTL id mismatch') })
 }
 
+/** The body of status 403 for a promotion that lacks only the caller's permission. */
+export const PROMOTION_DENIED =
+  'the learner is ready, but a promotion needs the root role: send "member promote" to the client URL of the leader'
+
 /**
  * Asks the leader to promote a learner. Returns the new member list as a JSON string (member ids
- * exceed the precision of a number). With authentication enabled, an etcd leader requires the
- * caller's `token`. Throws MEMBER_NOT_FOUND, MEMBER_NOT_LEARNER, LEARNER_NOT_READY, TIMEOUT,
- * INTERNAL.
+ * exceed the precision of a number). With authentication enabled, the leader requires the caller's
+ * `token`. Throws MEMBER_NOT_FOUND, MEMBER_NOT_LEARNER, LEARNER_NOT_READY, TIMEOUT, INTERNAL, and
+ * PERMISSION_DENIED for a learner that is ready.
  */
 export async function postPromote(
   urls: readonly string[],
@@ -204,6 +208,8 @@ export async function postPromote(
 ): Promise<string> {
   const errorOf: ErrorOf = (status, text) => {
     if (status === 404) return 'MEMBER_NOT_FOUND'
+    // A proxy may respond with 403 too.
+    if (status === 403 && text === PROMOTION_DENIED) return 'PERMISSION_DENIED'
     if (status !== 412) return undefined
     if (text.includes('can only promote a learner member which is in sync with leader')) {
       return 'LEARNER_NOT_READY'

@@ -18,6 +18,7 @@ import {
   LeaseBatchResponse,
   LeaseInternalRequest,
   LeaseInternalResponse,
+  PROMOTION_DENIED,
   postLeaseBatch,
   postLeaseKeepAlive,
   postLeaseTimeToLive,
@@ -204,6 +205,8 @@ describe('a promotion at the leader', () => {
       'LEARNER_NOT_READY',
       text(412, 'etcdserver: can only promote a learner member which is in sync with leader\n'),
     ],
+    ['PERMISSION_DENIED', text(403, `${PROMOTION_DENIED}\n`)],
+    ['INTERNAL', text(403, 'Forbidden\n')],
     ['TIMEOUT', text(408, 'x')],
     ['INTERNAL', text(500, '{"message":"Internal Server Error"}')],
   ])('fails with %s', async (code, answer) => {
