@@ -54,6 +54,7 @@ export class AuthEvents {
 const REVOKING_OPERATIONS: ReadonlySet<Operation> = new Set<Operation>([
   'authEnable',
   'authUserDelete',
+  'authUserChangePassword',
   'authUserRevokeRole',
   'authRoleDelete',
   // A grant can replace an existing permission with a narrower one.
@@ -61,7 +62,7 @@ const REVOKING_OPERATIONS: ReadonlySet<Operation> = new Set<Operation>([
   'authRoleRevokePermission',
 ])
 
-/** Whether the operation can reduce a user's permissions. */
+/** Whether the operation can reduce a user's permissions, or withdraw its credentials. */
 export const mayRevokePermissions = (operation: Operation): boolean =>
   REVOKING_OPERATIONS.has(operation)
 

@@ -16,8 +16,9 @@ export interface WatchClientTraits {
    */
   readonly endsWithLastWatch: boolean
   /**
-   * A client with a password has no token until authentication is enabled, and can send one only on
-   * a new stream. Go's client opens that after UNAVAILABLE, and resumes its watches.
+   * A client needs a new token once authentication is enabled or its password has changed, and can
+   * send it only on a new stream. Go's client opens that after UNAVAILABLE, and resumes its
+   * watches.
    */
   readonly logsInAfterUnavailable: boolean
   /** python-etcd3 reports a cancelled watch to its caller only if it has a compact revision. */

@@ -103,4 +103,5 @@ test('a snapshot invalidates tokens if the auth state may have changed', () => {
 test('only operations that can revoke a permission trigger a recheck of watches', () => {
   const asked = ['put', 'authUserAdd', 'authUserGrantRole', 'authRoleDelete', 'authEnable'] as const
   expect(asked.filter(mayRevokePermissions)).toEqual(['authRoleDelete', 'authEnable'])
+  expect(mayRevokePermissions('authUserChangePassword')).toBe(true)
 })

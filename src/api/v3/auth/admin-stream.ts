@@ -1,26 +1,21 @@
 import type { ErrorCode } from '../../../base/errors.js'
 import type { CallContext } from '../../../ports/rpc.js'
 import type { ServiceContext } from '../service-context.js'
+import { StreamUser } from './stream-user.js'
 
 /**
  * Returns the permission check of a running stream that needs the root role. It reports the error
- * that must end the stream, or undefined. As for watches, it checks the user and not the token,
- * which may expire during the stream.
+ * that must end the stream, or undefined.
  */
 export function adminStreamCheck(
   { access, member }: Pick<ServiceContext, 'access' | 'member'>,
   call: CallContext,
 ): () => ErrorCode | undefined {
   const caller = access.authenticate(call)
-  const username = typeof caller === 'string' ? '' : caller.username
-  let account = member.auth.accountOf(username)
+  const user = new StreamUser(member, call, typeof caller === 'string' ? '' : caller.username)
   return () => {
     const { auth } = member
-    account &&= auth.followAccount(username, account)
-    if (!auth.isEnabled) return undefined
-    if (username === '') return 'USER_EMPTY'
-    // A new user with the name of a deleted one does not inherit its streams.
-    const isAllowed = account !== undefined && auth.isAdmin(username)
-    return isAllowed ? undefined : 'PERMISSION_DENIED'
+    const isAllowed = !auth.isEnabled || auth.isAdmin(user.name)
+    return user.check() ?? (isAllowed ? undefined : 'PERMISSION_DENIED')
   }
 }

@@ -2,10 +2,10 @@ import { bytesFromLatin1 } from '../../../base/bytes/latin1.js'
 import { type ErrorCode, errors } from '../../../base/errors.js'
 import type { Caller, GuardedRequest } from '../../../core/auth/authorize.js'
 import { keyRange } from '../../../core/auth/key-ranges.js'
-import type { AccountHandle } from '../../../core/auth/v3-auth-state.js'
 import type { CallContext, RpcFailure, StreamCall } from '../../../ports/rpc.js'
 import type { WatchCreateRequest } from '../../../wire/rpc.js'
 import { checkPermission } from '../auth/permission-checks.js'
+import { StreamUser } from '../auth/stream-user.js'
 import { failureOf, type ServiceContext } from '../method.js'
 import type { WatchPermissions } from '../served-member.js'
 
@@ -36,13 +36,11 @@ const watchOf = (key: string, end: string): GuardedRequest => ({
 export function watchPermissions(
   { access, member }: Pick<ServiceContext, 'access' | 'member'>,
   call: CallContext,
-): WatchPermissions & { maybeIdentify(): boolean } {
-  let username = ''
-  let account: AccountHandle | undefined
+): WatchPermissions & { maybeIdentify(): boolean; isPasswordChanged(): boolean } {
+  let user = new StreamUser(member, call, '')
   let hasUncheckedWatches = false
   const remember = (caller: Caller): void => {
-    username = caller.username
-    account = member.auth.accountOf(username)
+    user = new StreamUser(member, call, caller.username)
   }
   return {
     /**
@@ -56,9 +54,10 @@ export function watchPermissions(
       if (typeof caller !== 'string') remember(caller)
       return true
     },
+    isPasswordChanged: () => user.check() === 'INVALID_AUTH_TOKEN',
     mayWatch: (key, end) => {
       if (!member.auth.isEnabled) {
-        hasUncheckedWatches = username === ''
+        hasUncheckedWatches = user.name === ''
         return undefined
       }
       const caller = access.authenticate(call)
@@ -70,13 +69,10 @@ export function watchPermissions(
     // Called for many thousands of watches when a role changes.
     mayGoOn: (key, end) => {
       const { auth } = member
-      account &&= auth.followAccount(username, account)
-      if (!auth.isEnabled) return undefined
-      if (username === '') return reasonOf('USER_EMPTY')
-      // A new user with the name of a deleted one does not inherit its watches.
-      if (account === undefined) return reasonOf('PERMISSION_DENIED')
+      const refusal = user.check()
+      if (refusal !== undefined || !auth.isEnabled) return reasonOf(refusal)
       const isReadable =
-        auth.isAdmin(username) || auth.mayTouchRange(username, keyRange(key, end), 'read')
+        auth.isAdmin(user.name) || auth.mayTouchRange(user.name, keyRange(key, end), 'read')
       return isReadable ? undefined : reasonOf('PERMISSION_DENIED')
     },
   }

@@ -33,6 +33,8 @@ const REPEATED_BYTES_MAX = 4096
 const WAITING_REQUESTS_MAX = 4096
 /** The watch id in the response to a rejected create request. */
 const NO_WATCH_ID = -1
+/** Why a member ends a watch when authentication is enabled, and when a password changes. */
+const LOGIN_MESSAGES = [errors.USER_EMPTY.message, errors.INVALID_AUTH_TOKEN.message]
 
 type WatchCall = StreamCall<Encodable<typeof rpc.WatchResponse>>
 
@@ -254,11 +256,11 @@ class WatchSession implements RequestListener<rpc.WatchRequest> {
       return
     }
     const send: Send = (response, events) => {
-      const { message } = errors.USER_EMPTY
       const { logsInAfterUnavailable, needsCompactRevision } = this.#client
-      // Authentication was enabled.
-      if (response.canceled && response.cancelReason.endsWith(message) && logsInAfterUnavailable)
-        this.#fail(message, STATUS.UNAVAILABLE)
+      if (response.canceled && logsInAfterUnavailable) {
+        const message = LOGIN_MESSAGES.find((one) => response.cancelReason.endsWith(one))
+        if (message !== undefined) this.#fail(message, STATUS.UNAVAILABLE)
+      }
       if (response.canceled && !response.created && needsCompactRevision) {
         const compactRevision = response.compactRevision || revision(watch.nextRevision)
         this.#send({ ...response, compactRevision })

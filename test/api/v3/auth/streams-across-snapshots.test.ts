@@ -1,5 +1,6 @@
-// Goal: after a snapshot, watches and admin streams end if their user was recreated, and continue
-// otherwise. Method: a fake member whose auth state is rebuilt from the rows of a leader's state.
+// Goal: after a snapshot, watches and admin streams end if their user was recreated or the password
+// of their token has changed, and continue otherwise. Method: a fake member whose auth state is
+// rebuilt from the rows of a leader's state.
 import { setImmediate } from 'node:timers/promises'
 import { setFlagsFromString } from 'node:v8'
 import { runInNewContext } from 'node:vm'
@@ -14,7 +15,10 @@ import type { CallContext } from '../../../../src/ports/rpc.js'
 type Context = Pick<ServiceContext, 'access' | 'member'>
 type Change = (auth: V3AuthState) => unknown
 
-const CALL = {} as CallContext
+const callWith = (token: string | undefined) =>
+  ({ metadata: (_key: string) => token }) as CallContext
+/** A caller that is identified by its certificate. */
+const CALL = callWith(undefined)
 
 /** Adds a user with the root role. An empty hash means a user without a password. */
 function addUser(auth: V3AuthState, name: string, hash: string): void {
@@ -63,13 +67,13 @@ function cluster(username = 'ann', hash = 'first', followerHash = hash) {
 
 /** Each opens a stream, and returns a check of whether it may continue. */
 const STREAMS = {
-  'a watch': (context: Context) => {
-    const permissions = watchPermissions(context, CALL)
+  'a watch': (context: Context, call = CALL) => {
+    const permissions = watchPermissions(context, call)
     permissions.mayWatch('a', '')
     return () => permissions.mayGoOn('a', '') === undefined
   },
-  'an admin stream': (context: Context) => {
-    const check = adminStreamCheck(context, CALL)
+  'an admin stream': (context: Context, call = CALL) => {
+    const check = adminStreamCheck(context, call)
     return () => check() === undefined
   },
 }
@@ -86,6 +90,15 @@ describe.each(Object.entries(STREAMS))('%s', (_, open) => {
     expect(mayContinue()).toBe(false)
     install()
     expect([mayContinue(), open(context)()]).toEqual([false, true])
+  })
+
+  test.each(['apply', 'install'] as const)('with a token ends at a password change: %s', (way) => {
+    const { context, [way]: change } = cluster()
+    const mayContinue = open(context, callWith('token'))
+    change(addRole)
+    expect(mayContinue()).toBe(true)
+    change(changePassword('second'))
+    expect([mayContinue(), open(context, callWith('new token'))()]).toEqual([false, true])
   })
 
   test('ends if its user was recreated between its last check and a snapshot', () => {
@@ -109,7 +122,7 @@ describe.each(Object.entries(STREAMS))('%s', (_, open) => {
     expect(mayContinue()).toBe(true)
   })
 
-  test('continues if the password changed between its last check and a snapshot', () => {
+  test('with a certificate continues if the password changed between its last check and a snapshot', () => {
     const { apply, context, install } = cluster()
     const mayContinue = open(context)
     apply(changePassword('second'))
@@ -125,7 +138,7 @@ describe.each(Object.entries(STREAMS))('%s', (_, open) => {
     expect(mayContinue()).toBe(true)
   })
 
-  test('continues if a change of its password is the only change in a snapshot', () => {
+  test('with a certificate continues if a change of its password is the only change in a snapshot', () => {
     const { context, install } = cluster()
     const mayContinue = open(context)
     install(changePassword('second'))

@@ -8,6 +8,8 @@ import {
 } from '../../../../src/api/v3/watch/watch-permissions.js'
 import { V3AuthState } from '../../../../src/core/auth/v3-auth-state.js'
 import type { RpcFailure, StreamCall } from '../../../../src/ports/rpc.js'
+import { WatchResponse } from '../../../../src/wire/rpc.js'
+import { PlayedCall } from '../played-call.js'
 
 function refusalOf(isAhead: boolean): RpcFailure | undefined {
   let isInStep = false
@@ -51,7 +53,7 @@ test('a watch does not pass to a recreated user with the same name', () => {
     access: { authenticate: () => ({ username: 'ann', authRevision: auth.revision }) },
     member: { auth, authorize: () => undefined },
   } as unknown as Pick<ServiceContext, 'access' | 'member'>
-  const permissions = watchPermissions(context, {} as StreamCall<unknown>)
+  const permissions = watchPermissions(context, new PlayedCall(WatchResponse) as never)
   expect(permissions.mayWatch('a', '')).toBeUndefined()
   auth.revokeRole('ann', 'root')
   expect(permissions.mayGoOn('a', '')).toContain('permission denied')
