@@ -272,7 +272,7 @@ export interface EtcdSettings {
   readonly peerCrlFile?: string | undefined
   /**
    * Interval at which the certificates of open connections are verified again. Connections
-   * with an expired or revoked certificate are closed (0: never, as in etcd).
+   * with an expired or untrusted certificate are closed (0: never, as in etcd).
    * Default `0s`.
    */
   readonly certificateRecheckInterval?: number | string | undefined

@@ -155,7 +155,7 @@ export const securityFlags = [
     default: '0s',
     help:
       'Interval at which the certificates of open connections are verified again. Connections\n' +
-      'with an expired or revoked certificate are closed (0: never, as in etcd).',
+      'with an expired or untrusted certificate are closed (0: never, as in etcd).',
   },
   {
     name: 'cipher-suites',

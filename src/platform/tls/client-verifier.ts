@@ -34,6 +34,10 @@ const verifiedClients = new WeakMap<TLSSocket, VerifiedClient>()
 export const verifiedCommonNames = (socket: TLSSocket): readonly string[] =>
   verifiedClients.get(socket)?.commonNames ?? []
 
+/** The certificates of a verified client that are checked for revocation, in DER. */
+export const verifiedCertificates = (socket: TLSSocket): readonly Buffer[] =>
+  verifiedClients.get(socket)?.certificates ?? []
+
 interface ClientRules extends AllowedNames {
   /** The trusted CAs for the next handshake. */
   readonly trust: () => Trust

@@ -1,25 +1,29 @@
 import type { TLSSocket } from 'node:tls'
 import { setInterval } from '../timers.js'
 
+/** Checks a connection that was opened at `sinceMs`, and may close it. */
+type Check = (socket: TLSSocket, sinceMs: number) => void
+
 /** Runs a periodic check on each open connection. */
 export class ConnectionRechecker {
-  /** When each connection was accepted, ms since 1970. */
+  /** When each connection was opened, ms since 1970. */
   readonly #open = new Map<TLSSocket, number>()
   readonly #intervalMs: number
-  readonly #check: (socket: TLSSocket, sinceMs: number) => void
+  readonly #beginPass: () => Check
   #timer: NodeJS.Timeout | undefined
 
-  /** `check` is called for each open connection every `intervalMs`, and may close it. */
-  constructor(intervalMs: number, check: (socket: TLSSocket, sinceMs: number) => void) {
+  /** `beginPass` is called every `intervalMs`, and its result for each open connection. */
+  constructor(intervalMs: number, beginPass: () => Check) {
     this.#intervalMs = intervalMs
-    this.#check = check
+    this.#beginPass = beginPass
   }
 
   add(socket: TLSSocket): void {
     this.#open.set(socket, Date.now())
     this.#timer ??= setInterval(() => {
-      for (const [one, sinceMs] of this.#open) this.#check(one, sinceMs)
-    }, this.#intervalMs)
+      const check = this.#beginPass()
+      for (const [one, sinceMs] of this.#open) check(one, sinceMs)
+    }, this.#intervalMs).unref()
     socket.once('close', () => {
       this.#open.delete(socket)
       if (this.#open.size > 0) return

@@ -6,17 +6,35 @@ import { DER, type DerElement, derChildren, derElement, derNext } from './der.js
 import { type PemBlock, pemBlocks } from './pem.js'
 import { fileStamp, readPath } from './pem-files.js'
 
+/** How often open connections are compared with a revocation list, ms. */
+export const REVOCATION_INTERVAL_MS = 30_000
+
+/** Why one of these certificates (DER) counts as revoked, or `undefined`. */
+export type RevocationCheck = (certificates: readonly Buffer[]) => string | undefined
+
+/** Saves parsing the certificates of all open connections at each check. */
+const knownSerials = new WeakMap<Buffer, string[]>()
+
 /** A certificate's serial number in hex, without leading zero bytes. None if it is malformed. */
 function serialsOf(der: Buffer): string[] {
   try {
-    return [parseCertificate(der).serial]
+    const serials = knownSerials.get(der) ?? [parseCertificate(der).serial]
+    knownSerials.set(der, serials)
+    return serials
   } catch {
     return []
   }
 }
 
+const checkOf =
+  (revoked: ReadonlySet<string>): RevocationCheck =>
+  (certificates) => {
+    const serial = certificates.flatMap(serialsOf).find((one) => revoked.has(one))
+    return serial === undefined ? undefined : `transport: certificate serial ${serial} revoked`
+  }
+
 /**
- * A CRL file in DER or PEM, reloaded for a new connection if it has changed. As in etcd, only
+ * A CRL file in DER or PEM, reloaded before each check if it has changed. As in etcd, only
  * serial numbers count: the list's signature and expiry are not checked.
  */
 export class RevocationList {
@@ -38,10 +56,13 @@ export class RevocationList {
    */
   problem(presented: readonly Buffer[]): string | undefined {
     const unreadable = this.#refresh()
-    const revoked = this.#revoked
-    if (revoked === undefined) return unreadable
-    const serial = presented.flatMap(serialsOf).find((one) => revoked.has(one))
-    return serial === undefined ? undefined : `transport: certificate serial ${serial} revoked`
+    return this.#revoked === undefined ? unreadable : checkOf(this.#revoked)(presented)
+  }
+
+  /** A check against the last good list, for many connections. It does not touch the file. */
+  currentCheck(): RevocationCheck {
+    this.#refresh()
+    return checkOf(this.#revoked ?? new Set())
   }
 
   #refresh(): string | undefined {

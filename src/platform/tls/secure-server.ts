@@ -2,10 +2,11 @@ import type { Socket } from 'node:net'
 import { createServer, type Server, type TLSSocket } from 'node:tls'
 import { failureText } from '../../base/failure-text.js'
 import { setServerContext, underlyingSocket } from '../../runtime/tls-internals.js'
-import type { VerificationFailure } from './client-verifier.js'
+import { type VerificationFailure, verifiedCertificates } from './client-verifier.js'
 import { ConnectionRechecker } from './connection-rechecker.js'
 import { HandshakeAlerts } from './handshake-alert.js'
 import { handshakeErrorText } from './handshake-error.js'
+import { REVOCATION_INTERVAL_MS } from './revocation-list.js'
 import type { TlsIdentity } from './tls.js'
 
 /** A rejected connection. The server closes the socket. */
@@ -37,17 +38,30 @@ function rejectionOf(socket: TLSSocket, reason: string): Rejection {
   return { socket, reason, address: remoteAddress ?? '', port: remotePort ?? 0 }
 }
 
-/** Periodically re-verifies the certificates of open connections, if configured. */
-function createRechecker(options: SecureServerOptions): ConnectionRechecker | undefined {
-  const { identity, onRejected } = options
-  const { recheckIntervalMs: intervalMs = 0 } = identity.options
-  if (intervalMs === 0 || !identity.asksForClientCertificate) return undefined
-  return new ConnectionRechecker(intervalMs, (socket, sinceMs) => {
+/**
+ * The periodic checks of open connections: for revocation if there is a list, and of the whole
+ * chain if that is configured.
+ */
+function createRecheckers({ identity, onRejected }: SecureServerOptions): ConnectionRechecker[] {
+  if (!identity.asksForClientCertificate) return []
+  const reverify = (socket: TLSSocket, sinceMs: number): void => {
     const reason = identity.reverifyClient(socket, sinceMs)
     if (reason === undefined) return
     onRejected(rejectionOf(socket, reason))
     socket.destroy()
+  }
+  const { recheckIntervalMs = 0 } = identity.options
+  const { revocationList } = identity
+  const ofChains =
+    recheckIntervalMs === 0 ? [] : [new ConnectionRechecker(recheckIntervalMs, () => reverify)]
+  if (revocationList === undefined) return ofChains
+  const ofRevocations = new ConnectionRechecker(REVOCATION_INTERVAL_MS, () => {
+    const check = revocationList.currentCheck()
+    return (socket, sinceMs) => {
+      if (check(verifiedCertificates(socket)) !== undefined) reverify(socket, sinceMs)
+    }
   })
+  return [...ofChains, ofRevocations]
 }
 
 type Verify = (socket: TLSSocket) => VerificationFailure | undefined
@@ -96,7 +110,7 @@ export function createSecureServer(options: SecureServerOptions): Server {
   })
   const alerts = identity.asksForClientCertificate ? new HandshakeAlerts(server) : undefined
   const verify = identity.asksForClientCertificate ? verifyEarly(server, identity) : undefined
-  const rechecker = createRechecker(options)
+  const recheckers = createRecheckers(options)
   server.on('tlsClientError', (error, socket) => {
     onRejected(rejectionOf(socket, handshakeErrorText(error)))
     socket.destroy()
@@ -117,7 +131,7 @@ export function createSecureServer(options: SecureServerOptions): Server {
       return
     }
     alerts?.accept(socket)
-    rechecker?.add(socket)
+    for (const rechecker of recheckers) rechecker.add(socket)
     onOpen(socket)
     if (admit === undefined) onSecure(socket)
     else

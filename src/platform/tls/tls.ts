@@ -53,11 +53,11 @@ export interface TlsOptions {
   /** The remote certificate must carry one of these names; default: any name. */
   readonly allowedCommonNames?: readonly string[]
   readonly allowedHostnames?: readonly string[]
-  /** A CRL file, reloaded when it changes; default: none. */
+  /** A CRL file, reloaded when it changes. It also applies to open connections. Default: none. */
   readonly revocationListFile?: string
   /**
    * How often the certificates of open connections are re-verified, ms. Connections with an expired
-   * or revoked certificate are closed. Default 0: never, as in etcd.
+   * or untrusted certificate are closed. Default 0: never, as in etcd.
    */
   readonly recheckIntervalMs?: number
   /** Receives a warning when changed files cannot be loaded. */
@@ -90,6 +90,7 @@ interface CachedContext {
  */
 export class TlsIdentity {
   readonly options: TlsOptions
+  readonly revocationList: RevocationList | undefined
   readonly #pair: ReloadedPair
   readonly #clientPair: ReloadedPair
   readonly #trust: () => Trust
@@ -108,6 +109,7 @@ export class TlsIdentity {
         ? this.#pair
         : new ReloadedPair(clientCertFile, clientKeyFile || keyFile, log)
     const { revocationListFile: list = '' } = options
+    this.revocationList = list === '' ? undefined : new RevocationList(list, log)
     const needsSystemCas = options.clientCertAuth || !options.skipServerVerification
     const fallback = needsSystemCas ? systemCas : () => ''
     this.#trust = trustIn(options.trustedCaFile, fallback, log)
@@ -116,7 +118,7 @@ export class TlsIdentity {
       hasHadIssuerCycle: () => this.#hasHadIssuerCycle,
       allowedCommonNames: options.allowedCommonNames ?? [],
       allowedHostnames: options.allowedHostnames ?? [],
-      revocationList: list === '' ? undefined : new RevocationList(list, log),
+      revocationList: this.revocationList,
     })
     this.serverContext()
     this.#clientPair.current()

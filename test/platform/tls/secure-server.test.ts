@@ -7,11 +7,13 @@ import type { AddressInfo } from 'node:net'
 import { join } from 'node:path'
 import { type ConnectionOptions, connect, type Server, TLSSocket } from 'node:tls'
 import { fileURLToPath } from 'node:url'
-import { afterAll, afterEach, beforeAll, describe, expect, test, vi } from 'vitest'
+import { afterAll, afterEach, beforeAll, describe, expect, onTestFinished, test, vi } from 'vitest'
 import { verifiedCommonNames } from '../../../src/platform/tls/client-verifier.js'
 import { connectTls } from '../../../src/platform/tls/connect-tls.js'
+import { RevocationList } from '../../../src/platform/tls/revocation-list.js'
 import { createSecureServer, type Rejection } from '../../../src/platform/tls/secure-server.js'
 import { TlsIdentity, type TlsOptions } from '../../../src/platform/tls/tls.js'
+import { connectUnlessRevoked } from '../../../src/server/tls/revoked-servers.js'
 import { MemoryLog } from '../../api/v2/memory-log.js'
 import { configWith } from '../../config/every-flag/from-flags.js'
 import { authority, certificate, integer, pemOf, SHARED_KEY } from './der-certificates.js'
@@ -390,6 +392,63 @@ test('a connection is closed when its certificate expires (--certificate-recheck
   }
   const reasons = rejections.map(({ reason }) => reason)
   expect(reasons.join()).toContain('x509: certificate has expired')
+})
+
+describe('within a minute of a revocation', () => {
+  async function revoke(...revoked: readonly Issued[]): Promise<string> {
+    const file = join(directory, 'changing.crl')
+    const serials = revoked.map(({ serial }) => serial)
+    writeFileSync(file, await revocationListOf(root, serials))
+    return file
+  }
+  function useFakeIntervals(): void {
+    vi.useFakeTimers({ toFake: ['setInterval', 'clearInterval', 'Date'] })
+    onTestFinished(() => void vi.useRealTimers())
+  }
+
+  test('its clients are disconnected by default, and those with an expired certificate are not', async () => {
+    const [good, bad] = [await issue('good', {}, root), await issue('bad', {}, root)]
+    const sockets: TLSSocket[] = []
+    useFakeIntervals()
+    const port = await listen({ revocationListFile: await revoke() }, (socket) =>
+      sockets.push(socket.resume()),
+    )
+    const closed: Promise<string>[] = []
+    for (const client of [good, bad]) {
+      closed.push(greeted(port, shown(client)))
+      await expect.poll(() => sockets.length).toBe(closed.length)
+    }
+    await revoke(bad)
+    vi.advanceTimersByTime(60_000)
+    expect(rejections[0]?.reason).toMatch(/serial \w+ revoked/)
+    vi.advanceTimersByTime(2 * 24 * 3_600_000)
+    expect(sockets.map(({ destroyed }) => destroyed)).toEqual([false, true])
+    sockets[0]?.end()
+    await Promise.all(closed)
+  })
+
+  test('connections to its server are closed, and new ones send nothing', async () => {
+    let received = ''
+    const port = await listen({ trustedCaFile: '', clientCertAuth: false }, (socket) =>
+      socket.on('data', (data) => {
+        received += data
+      }),
+    )
+    useFakeIntervals()
+    const connectPeer = connectUnlessRevoked(new RevocationList(await revoke()))
+    const send = async (text: string): Promise<string> => {
+      const socket = connectPeer({ port, host: '127.0.0.1', ca: root.cert })
+      socket.write(text)
+      return String((await once(socket, 'error'))[0])
+    }
+    const first = send('before')
+    await expect.poll(() => received).toBe('before')
+    await revoke(intermediate)
+    vi.advanceTimersByTime(60_000)
+    for (const error of [await first, await send('after')]) expect(error).toMatch(/revoked$/)
+    await new Promise((resolve) => server?.close(resolve))
+    expect(received).toBe('before')
+  })
 })
 
 test('only the verified chain names a client, whatever else it sends', async () => {
