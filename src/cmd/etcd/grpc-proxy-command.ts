@@ -111,6 +111,11 @@ async function listenIdentity(
   if (!isGiven && !values.isOn('auto-tls')) return undefined
   if (isGiven && certFile === '')
     throw new Error(`cannot listen on TLS for ${address}: KeyFile and CertFile are not presented`)
+  if (isGiven && trustedCaFile === '' && values.text('client-crl-file') !== '')
+    throw new Error(
+      '--client-crl-file needs a CA file: set --trusted-ca-file to the CA that signs the client ' +
+        'certificates',
+    )
   if (!isGiven) {
     const made = await selfSignedCertificate({
       directory: join(values.text('data-dir'), 'fixtures', 'proxy'),

@@ -93,7 +93,10 @@ export class TlsIdentity {
   readonly revocationList: RevocationList | undefined
   readonly #pair: ReloadedPair
   readonly #clientPair: ReloadedPair
+  /** The CAs for the servers that we dial. */
   readonly #trust: () => Trust
+  /** The CAs for clients: never those of the system, which issue certificates to anyone. */
+  readonly #clientTrust: () => Trust
   #server: CachedContext | undefined
   #client: CachedContext | undefined
   #hasHadIssuerCycle = false
@@ -110,11 +113,12 @@ export class TlsIdentity {
         : new ReloadedPair(clientCertFile, clientKeyFile || keyFile, log)
     const { revocationListFile: list = '' } = options
     this.revocationList = list === '' ? undefined : new RevocationList(list, log)
-    const needsSystemCas = options.clientCertAuth || !options.skipServerVerification
-    const fallback = needsSystemCas ? systemCas : () => ''
-    this.#trust = trustIn(options.trustedCaFile, fallback, log)
+    const { trustedCaFile, skipServerVerification } = options
+    const noCas = (): string => ''
+    this.#trust = trustIn(trustedCaFile, skipServerVerification ? noCas : systemCas, log)
+    this.#clientTrust = trustedCaFile === '' ? trustIn('', noCas) : this.#trust
     this.#verifier = new ClientVerifier({
-      trust: this.#trust,
+      trust: this.#clientTrust,
       hasHadIssuerCycle: () => this.#hasHadIssuerCycle,
       allowedCommonNames: options.allowedCommonNames ?? [],
       allowedHostnames: options.allowedHostnames ?? [],
@@ -134,7 +138,7 @@ export class TlsIdentity {
    */
   serverContext(): SecureContext {
     const pair = this.#pair.current()
-    const trust = this.#trust()
+    const trust = this.#clientTrust()
     if (this.#server?.pair !== pair || this.#server.trust !== trust) {
       const { log, certFile, trustedCaFile } = this.options
       if (log !== undefined && trustedCaFile !== '')

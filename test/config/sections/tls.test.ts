@@ -1,7 +1,7 @@
 // Goal: the client and peer TLS flags combine correctly. Method: parse command lines, and check the
 // resulting settings.
 import { expect, test } from 'vitest'
-import { configOf, given } from '../given.js'
+import { configOf, errorOf, given } from '../given.js'
 
 const files = ['--cert-file=c', '--key-file=k', '--peer-cert-file=c', '--peer-key-file=k']
 
@@ -27,4 +27,31 @@ test('a listener with automatic TLS requests no client certificate', () => {
   // Certificate files take precedence, along with all certificate settings.
   const both = configOf(given([...auto, ...authorities, ...files]))
   expect(both.clientTls).toMatchObject({ isAuto: false, trustedCaFile: 'a', certAuth: true })
+})
+
+const SECURE = 'https://127.0.0.1:4000'
+const CLIENT = [`--listen-client-urls=${SECURE}`, `--advertise-client-urls=${SECURE}`]
+const PEER = [`--listen-peer-urls=${SECURE}`]
+
+test.each([
+  ['--client-cert-auth', CLIENT],
+  ['--client-cert-auth', [`--listen-client-http-urls=${SECURE}`]],
+  ['--client-cert-auth', [`--listen-metrics-urls=${SECURE}`]],
+  ['--client-cert-auth', [...CLIENT, '--proxy=on']],
+  ['--client-cert-allowed-cn=a', CLIENT],
+  ['--client-cert-allowed-hostname=a', CLIENT],
+  ['--client-crl-file=r', CLIENT],
+  ['--peer-client-cert-auth', PEER],
+  ['--peer-cert-allowed-cn=a', PEER],
+  ['--peer-cert-allowed-hostname=a', PEER],
+  ['--peer-crl-file=r', PEER],
+])('%s needs a CA file with %j', (flag, listeners) => {
+  const prefix = listeners === PEER ? '--peer-' : '--'
+  const pair = [`${prefix}cert-file=c`, `${prefix}key-file=k`]
+  expect(errorOf(given([flag, ...listeners, ...pair]))).toContain(
+    `${flag.split('=')[0]} needs a CA file: set ${prefix}trusted-ca-file`,
+  )
+  expect(given([flag, ...listeners, ...pair, `${prefix}trusted-ca-file=a`]).kind).toBe('run')
+  expect(given([flag, ...listeners, `${prefix}auto-tls`]).kind).toBe('run')
+  expect(given([flag, ...pair]).kind).toBe('run')
 })

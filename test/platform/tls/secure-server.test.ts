@@ -451,6 +451,13 @@ describe('within a minute of a revocation', () => {
   })
 })
 
+test("a client certificate is never verified against the system's CAs", async () => {
+  vi.stubEnv('SSL_CERT_FILE', join(directory, 'root.pem'))
+  onTestFinished(() => void vi.unstubAllEnvs())
+  const port = await listen({ trustedCaFile: '' })
+  expect(await greeted(port, shown(await issue('client', {}, root)))).toBe('SSL alert number 48')
+})
+
 test('only the verified chain names a client, whatever else it sends', async () => {
   const names: (readonly string[])[] = []
   const port = await listen({}, (socket) => {
