@@ -3,6 +3,7 @@ import { type FlagDefinition, type FlagKind, yamlPath } from '../flags/flag-defi
 import { knownFlags } from '../flags/flag-table.js'
 import { parseServerUrls, uniqueUrls } from '../urls/server-url.js'
 import { parseGoYaml, type YamlMap, type YamlNode, YamlScalar } from '../yaml/go-yaml.js'
+import { misplacedProtection, type UnknownKey } from './misplaced-protection.js'
 import { type FlagValue, parseFlagText, type Settings } from './settings.js'
 
 /** The result of reading the file. `exit` is for errors that etcd prints without its logger. */
@@ -154,13 +155,11 @@ function readNode(flag: FlagDefinition, node: YamlNode, path: string): FlagValue
 }
 
 type Found = Map<FlagDefinition, FlagValue>
-/** Paths of the keys that belong to no setting. */
-type UnknownKeys = string[]
 
 const isNull = (node: YamlNode): boolean => node instanceof YamlScalar && node.value === null
 
 /** Walks one map of the file in sorted key order. */
-function walk(map: YamlMap, prefix: string, found: Found, unknown: UnknownKeys): void {
+function walk(map: YamlMap, prefix: string, found: Found, unknown: UnknownKey[]): void {
   const entries = [...map].sort(([left], [right]) => (left < right ? -1 : 1))
   for (const [key, node] of entries) {
     const path = `${prefix}${key.toLowerCase()}`
@@ -174,7 +173,7 @@ function walk(map: YamlMap, prefix: string, found: Found, unknown: UnknownKeys):
       }
       walk(node, `${path}.`, found, unknown)
     } else {
-      unknown.push(`${prefix}${key}`)
+      unknown.push([`${prefix}${key}`, node])
     }
   }
 }
@@ -232,8 +231,8 @@ function applyText(flag: FlagDefinition, text: string, settings: Settings): Refu
 
 /**
  * Loads a YAML file into fresh `settings`. Keys are case-insensitive flag names, some in nested
- * maps. Unknown keys are only reported. Durations are integer nanoseconds or strings. `null` keeps
- * the default.
+ * maps. Unknown keys are only reported, unless they were meant to protect the member. Durations are
+ * integer nanoseconds or strings. `null` keeps the default.
  */
 export function applyConfigFile(text: string, settings: Settings): ConfigFileOutcome {
   const read = parseGoYaml(text, isTopLevelKey)
@@ -241,8 +240,8 @@ export function applyConfigFile(text: string, settings: Settings): ConfigFileOut
     return { kind: 'refused', error: `error converting YAML to JSON: ${read.problem}` }
   }
   const { root } = read
-  const unknownKeys: UnknownKeys = []
-  if (isNull(root)) return { kind: 'applied', unknownKeys }
+  const unknown: UnknownKey[] = []
+  if (isNull(root)) return { kind: 'applied', unknownKeys: [] }
   const found: Found = new Map()
   try {
     if (!(root instanceof Map)) {
@@ -252,7 +251,7 @@ export function applyConfigFile(text: string, settings: Settings): ConfigFileOut
         error: `error unmarshaling JSON: while decoding JSON: json: ${what}`,
       }
     }
-    walk(root, '', found, unknownKeys)
+    walk(root, '', found, unknown)
   } catch (thrown) {
     if (thrown instanceof Mismatch)
       return { kind: 'refused', error: thrown.message, invalid: thrown.invalid }
@@ -269,5 +268,7 @@ export function applyConfigFile(text: string, settings: Settings): ConfigFileOut
     const refusal = applyText(flag, read, settings)
     if (refusal !== undefined) return refusal
   }
-  return { kind: 'applied', unknownKeys }
+  const error = misplacedProtection(unknown, settings)
+  if (error !== undefined) return { kind: 'refused', error }
+  return { kind: 'applied', unknownKeys: unknown.map(([path]) => path) }
 }
