@@ -27,6 +27,19 @@ async function readPiped(console: Console): Promise<string | undefined> {
   return line === '' ? undefined : withoutByteOrderMark(line)
 }
 
+/** Reads a new password from standard input: the whole first line, including its spaces. */
+export async function readNewPassword(console: Console): Promise<string> {
+  const password = ((await readPiped(console)) ?? '').replace(/\r?\n?$/, '')
+  if (password.trim() === '')
+    throw badArguments(
+      'empty password: put it on the first line of standard input, or add a user that has only a ' +
+        'certificate with "user add --no-password"',
+    )
+  if (password.includes('\0'))
+    throw badArguments('the password contains a zero byte: save its file as UTF-8, not UTF-16')
+  return password
+}
+
 function readWithoutEcho(): Promise<string | undefined> {
   const { stdin } = process
   stdin.setEncoding('utf8').resume()

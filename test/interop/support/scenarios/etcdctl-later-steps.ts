@@ -98,7 +98,7 @@ const protobufs = plain(
 
 const users: readonly Step[] = [
   ...plain('user add root:pw', 'user add ann:pw', 'user add ann:pw', 'user add bob --no-password'),
-  { line: 'user add eve --interactive=false', stdin: 'secret more\n' },
+  { line: 'user add eve --interactive=false', stdin: 'secret\n' },
   { line: 'user add kim', stdin: 'one\none\n' },
   { line: 'user add tim', stdin: 'one\ntwo\n' },
   { line: 'user add tom', stdin: '\n' },

@@ -16,7 +16,7 @@ import {
 import { messageOutput } from '../../output/message.js'
 import { roleOutput } from '../../output/role.js'
 import { hintAtV2 } from '../../session/other-api-hints.js'
-import { askNewPassword } from '../../session/password.js'
+import { askNewPassword, readNewPassword } from '../../session/password.js'
 import type { Run, Session } from '../../session/session.js'
 import { makeChange } from './auth-change.js'
 
@@ -26,10 +26,9 @@ function oneName({ args }: Session, verb: string): string {
   throw badArguments(`user ${verb} command requires user name as its argument`)
 }
 
-/** Prompts twice without echo, or reads one word from standard input. */
+/** Prompts twice without echo, or reads one line from standard input. */
 async function newPassword({ flags, console }: Session, name: string): Promise<string> {
-  if (flags.isOn('interactive')) return askNewPassword(console, name)
-  return /^\s*(\S*)/.exec((await console.readLine()) ?? (await console.readAll()))?.[1] ?? ''
+  return flags.isOn('interactive') ? askNewPassword(console, name) : readNewPassword(console)
 }
 
 async function nameAndPassword(
