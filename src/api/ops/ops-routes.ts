@@ -2,10 +2,10 @@ import type { IncomingMessage } from 'node:http'
 import { promisify } from 'node:util'
 import { gzip } from 'node:zlib'
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify'
-import { redactArguments } from '../../base/format/redact-arguments.js'
 import { acceptsGzip } from '../../net/http1/request/accept-encoding.js'
 import { sendNotAllowed, sendText } from '../../net/http1/response/fastify-reply.js'
 import { TEXT_TYPE } from '../../net/http1/response/send.js'
+import { publishedCommandLine } from '../../platform/process/command-line.js'
 import {
   checkHealth,
   type HealthSource,
@@ -132,7 +132,7 @@ export function registerInfoRoutes(app: FastifyInstance, source: OpsSource): voi
     reply
       .type('application/json; charset=utf-8')
       .send(
-        `${JSON.stringify({ cmdline: redactArguments(process.argv), ...source.debugVars() }, null, 1)}\n`,
+        `${JSON.stringify({ cmdline: publishedCommandLine(), ...source.debugVars() }, null, 1)}\n`,
       ),
   )
 }

@@ -3,13 +3,13 @@
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify'
 import { failureText } from '../../base/failure-text.js'
-import { redactArguments } from '../../base/format/redact-arguments.js'
 import {
   type HeaderList,
   sendResponse,
   sendTextResponse,
   TEXT_TYPE,
 } from '../../net/http1/response/send.js'
+import { publishedCommandLine } from '../../platform/process/command-line.js'
 import { ProcessProfiler } from '../../platform/process/profiler.js'
 import { cpuProfile, heapProfile } from './pprof-profile.js'
 
@@ -81,12 +81,7 @@ export async function serveProfile(
       sendResponse(response, 200, ['Content-Type', 'text/html; charset=utf-8'], INDEX)
       return
     case 'cmdline':
-      sendResponse(
-        response,
-        200,
-        ['Content-Type', TEXT_TYPE],
-        redactArguments(process.argv).join('\0'),
-      )
+      sendResponse(response, 200, ['Content-Type', TEXT_TYPE], publishedCommandLine().join('\0'))
       return
     case 'heap':
       sendResponse(response, 200, profileHeaders(name), heapProfile(await source.heap()))

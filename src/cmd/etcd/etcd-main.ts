@@ -4,6 +4,7 @@ import { parseServerConfig } from '../../config/parse-config.js'
 import { detectDefaultHost } from '../../config/sources/default-host.js'
 import { installNativeCrc32c } from '../../platform/native-crc32c.js'
 import { installNativeLatin1 } from '../../platform/native-latin1.js'
+import { publishCommandLine } from '../../platform/process/command-line.js'
 import { exitOnSignalsAsPid1 } from '../../platform/process/pid-1-signals.js'
 import { sizeThreadPool } from '../../platform/process/thread-pool.js'
 import { disableRuntimeTuning } from '../../runtime/tuning.js'
@@ -26,6 +27,7 @@ export async function main(argv: readonly string[]): Promise<void> {
   sizeThreadPool(process.env)
   installNativeCrc32c()
   installNativeLatin1()
+  publishCommandLine()
   // `etcd help gateway` is `etcd gateway --help`.
   const isHelp = argv[0] === 'help' && argv.length === 2
   const command = findCommand(isHelp ? argv[1] : argv[0])

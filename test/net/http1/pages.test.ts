@@ -243,10 +243,10 @@ describe('other endpoints', () => {
     })
   })
 
-  test('/debug/vars has the command line and the Raft status', async () => {
+  test('/debug/vars has the Raft status, but not the command line of an embedding program', async () => {
     const vars: unknown = JSON.parse((await ask('/debug/vars')).body)
     expect(vars).toMatchObject({ 'raft.status': { id: '1' } })
-    expect(vars).toHaveProperty('cmdline')
+    expect(vars).toHaveProperty('cmdline', [])
   })
 })
 
