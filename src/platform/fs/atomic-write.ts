@@ -3,9 +3,9 @@ import { statPath } from './stat-path.js'
 
 /**
  * Writes a file atomically, even if the process crashes. A path that is not a regular file, such as
- * a terminal, is written directly. Throws system errors.
+ * a terminal, is written directly. By default, only the owner can read it. Throws system errors.
  */
-export function writeFileAtomically(path: string, content: string, mode = 0o666): void {
+export function writeFileAtomically(path: string, content: string, mode = 0o600): void {
   const isFile = (name: string) => statPath(name)?.isFile()
   const found = isFile(path)
   if (found === false) {

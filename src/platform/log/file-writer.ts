@@ -4,11 +4,15 @@ import { statPath } from '../fs/stat-path.js'
 import { LogFile, type RotationRules } from './log-file.js'
 
 const { O_APPEND, O_CREAT, O_NOCTTY, O_NONBLOCK, O_RDWR, O_WRONLY } = constants
-const FILE_MODE = 0o666
 
 /** A log file that any thread can open: a path, or a descriptor that the process inherited. */
 export type FileTarget =
-  | { readonly path: string; readonly rotation: RotationRules | undefined }
+  | {
+      readonly path: string
+      readonly rotation: RotationRules | undefined
+      /** Whether only the owner may access a new file or directory. Default: the umask decides. */
+      readonly isPrivate?: boolean | undefined
+    }
   | { readonly descriptor: number }
 
 /** Writes to a file target on the calling thread. A path is opened when it is needed. */
@@ -23,9 +27,9 @@ export function createFileWriter(target: FileTarget): FileWriter {
     const write = (bytes: Uint8Array): number => writeSync(target.descriptor, bytes)
     return { write, prepare: () => undefined, close: () => undefined }
   }
-  const { path, rotation } = target
+  const { path, rotation, isPrivate } = target
   return new LogFile(path, rotation, () => {
-    mkdirSync(dirname(path), { recursive: true })
-    return openSync(path, flagsFor(statPath(path)), FILE_MODE)
+    mkdirSync(dirname(path), { recursive: true, mode: isPrivate ? 0o700 : 0o777 })
+    return openSync(path, flagsFor(statPath(path)), isPrivate ? 0o600 : 0o666)
   })
 }

@@ -137,7 +137,8 @@ export class LogFile {
 async function compress(path: string): Promise<void> {
   const unfinished = `${path}.tmp`
   try {
-    await pipeline(createReadStream(path), createGzip(), createWriteStream(unfinished))
+    const { mode } = await stat(path)
+    await pipeline(createReadStream(path), createGzip(), createWriteStream(unfinished, { mode }))
     await rename(unfinished, `${path}${COMPRESSED}`)
     await rm(path)
   } catch (error) {

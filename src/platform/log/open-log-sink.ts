@@ -18,6 +18,8 @@ const JOURNAL_OUTPUT = 'systemd/journal'
 
 interface FileOptions {
   readonly rotation?: RotationRules | undefined
+  /** See `FileTarget`. */
+  readonly isPrivate?: boolean
   /** See `ThreadedFileOptions`. Default: 0. */
   readonly lagBytes?: number
 }
@@ -71,10 +73,10 @@ function standardSink(descriptor: 1 | 2, { lagBytes = 0 }: FileOptions): LogSink
   }
 }
 
-function fileSink(path: string, { rotation, lagBytes = 0 }: FileOptions): LogSink {
+function fileSink(path: string, { rotation, isPrivate, lagBytes = 0 }: FileOptions): LogSink {
   // Windows would open a directory, and fail each write.
   if (IS_WINDOWS && statPath(path)?.isDirectory()) throw new Error(`open ${path}: is a directory`)
-  const target = { path, rotation }
+  const target = { path, rotation, isPrivate }
   const direct = createFileWriter(target)
   try {
     direct.prepare()

@@ -54,7 +54,7 @@ export function openAuditLog(
   { log, metrics }: { readonly log: Log; readonly metrics: Metrics },
 ): AuditLog | undefined {
   if (name === '' || level === 'none') return undefined
-  const sink = openLogSink(name, { rotation, lagBytes: LAG_BYTES })
+  const sink = openLogSink(name, { rotation, isPrivate: true, lagBytes: LAG_BYTES })
   const output = new LogOutput(sink, {
     onStalled: (error) => log.warn('failed to write the audit log', { 'audit-log': name, error }),
     onResumed: (lostLines) =>

@@ -8,6 +8,7 @@ import {
   readdirSync,
   readFileSync,
   rmSync,
+  statSync,
   writeFileSync,
 } from 'node:fs'
 import { dirname, join } from 'node:path'
@@ -149,6 +150,7 @@ test('inspect reports space usage and differences', async () => {
   expect((await run('inspect', path, '-w', 'fields')).code).toBe(4)
   const page = join(dirname(path), 'report.html')
   expect(await run('inspect', path, '--html', page, '--against', path)).toMatchObject({ code: 0 })
+  if (process.platform !== 'win32') expect(statSync(page).mode & 0o077).toBe(0)
   expect(readFileSync(page, 'utf8')).toMatch(/<p>Nothing changed.<\/p>[\s\S]*<td>a<\/td>/)
   expect((await run('inspect', path, '--html', page, '-w', 'json')).code).toBe(128)
   expect((await run('inspect', path, '--html', dirname(path))).err).toMatch(/is a directory/)
