@@ -68,6 +68,7 @@ clusterDomain: cluster.local
 
 auth:
   # A Secret with the password of the user root. Setting it enables authentication, and disables the v2 API.
+  # It needs tls.enabled or networkPolicy.enabled, which protect the peer port.
   secretName: ''
   passwordKey: password
   # Issue signed tokens, which stay valid when a member restarts, instead of etcd's simple tokens.

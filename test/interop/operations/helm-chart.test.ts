@@ -196,6 +196,7 @@ describeWith(['helm'], 'the Helm chart', () => {
     [{ replica: 3 }, 'replica'],
     [{ fullnameOverride: 'a.b' }, 'cannot name the members'],
     [{ tls: ON }, 'needs a certificate'],
+    [{ auth: { secretName: 'root' } }, 'Set networkPolicy.enabled=true'],
     [{ tls: { secretName: 'tls' } }, 'set tls.enabled=true'],
     [{ ...TLS, auth: { secretName: 'a b' } }, 'secretName'],
     [{ autoCompaction: { mode: 'revision' } }, 'must be a number of revisions'],

@@ -136,7 +136,7 @@ describe.each([
   test('rolls back past authentication only after it was disabled', async () => {
     const revision = await release.revision()
     await putSecret(namespace, 'root', { password: 'secret' })
-    await release.upgrade({ auth: { secretName: 'root' } })
+    await release.upgrade({ auth: { secretName: 'root' }, networkPolicy: { enabled: true } })
     await release.settled(3)
     const before = await release.pods()
     await expectRejectedRollback(revision, 'has no auth.secretName')

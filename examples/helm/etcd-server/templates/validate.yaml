@@ -17,6 +17,10 @@
 {{- if and (not $tls.enabled) (or $tls.secretName $tls.peerSecretName $tls.certManager.enabled) }}
 {{- fail "A certificate is configured, but the members would not use it: set tls.enabled=true." }}
 {{- end }}
+{{- /* Policies add up, so one that only closed the peer port would open the client port that another policy has closed. */}}
+{{- if and .Values.auth.secretName (not $tls.enabled) (not .Values.networkPolicy.enabled) }}
+{{- fail "Without TLS, any pod could bypass authentication on the peer port. Set networkPolicy.enabled=true, and list the clients of other namespaces in networkPolicy.clients. For a new release, you can set tls.enabled=true instead." }}
+{{- end }}
 {{- if and (eq .Values.autoCompaction.mode "revision") (regexMatch "[hms]" (toString .Values.autoCompaction.retention)) }}
 {{- fail "With autoCompaction.mode=revision, autoCompaction.retention must be a number of revisions." }}
 {{- end }}
