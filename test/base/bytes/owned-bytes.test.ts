@@ -64,9 +64,9 @@ const HOLDERS: Record<string, (given: readonly Uint8Array[]) => (Uint8Array | un
     return given.map((part) => output.own(part))
   },
   "the proxy's range cache": (given) => {
-    const cache = new RangeCache()
+    const cache = new RangeCache(() => 0)
     return given.map((response, at) => {
-      cache.add(`${at}`, { key: 'k', end: '', revision: 1, response }, 0)
+      cache.add(`${at}`, { key: 'k', end: '', revision: 1, response }, cache.stamp())
       const cached = cache.get(`${at}`, 1)
       return cached.kind === 'hit' ? cached.response : undefined
     })

@@ -177,20 +177,19 @@ describeWith(['etcdctl', 'daemon'], 'a gRPC proxy of ours', () => {
     )
   })
 
-  test('serves serializable reads from the cache until it writes the key', async () => {
+  test('serves serializable reads from the cache until it expires or the key is written', async () => {
     const address = await start('cache', '--enable-pprof', '--endpoints', endpoints())
     const ctl = (args: readonly string[]) => etcdctl({ endpoints: [address], args })
     await ctl(['put', 'k', '1'])
-    await ctl(['get', 'k'])
-    await cluster.ctl(['put', 'k', '2'])
-    expect((await ctl(['get', 'k', '--consistency', 's'])).stdout).toBe('k\n1\n')
-    expect(await figure(address, 'etcd_grpc_proxy_cache_hits_total')).toBe(1)
-    expect((await ctl(['get', 'k'])).stdout).toBe('k\n2\n')
-    await ctl(['put', 'k', '3'])
-    await until('it is 3 everywhere', async () => {
-      const { stdout } = await ctl(['get', 'k', '--consistency', 's'])
-      return stdout === 'k\n3\n'
+    const read = async () => (await ctl(['get', 'k', '--consistency', 's'])).stdout
+    await until('a read is served from the cache', async () => {
+      await read()
+      return (await figure(address, 'etcd_grpc_proxy_cache_hits_total')) > 0
     })
+    await cluster.ctl(['put', 'k', '2'])
+    await until('the cached response has expired', async () => (await read()) === 'k\n2\n')
+    await ctl(['put', 'k', '3'])
+    await until('it is 3 everywhere', async () => (await read()) === 'k\n3\n')
   })
 
   test('confines clients to its namespace, and registers itself there', async () => {

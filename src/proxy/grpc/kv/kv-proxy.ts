@@ -2,6 +2,7 @@ import { latin1FromBytes } from '../../../base/bytes/latin1.js'
 import { errors } from '../../../base/errors.js'
 import { ClientError } from '../../../client/client-error.js'
 import { unaryMethod } from '../../../net/grpc/typed-methods.js'
+import { monotonicMs } from '../../../platform/timers.js'
 import type { GrpcStatus, RpcMethod, UnaryCall } from '../../../ports/rpc.js'
 import { ClientTxnRequest, TOO_DEEP_TXN } from '../../../wire/client-txn.js'
 import type { Codec } from '../../../wire/codec.js'
@@ -41,7 +42,7 @@ interface KvProxyOptions {
  */
 export class KvProxy {
   readonly #options: KvProxyOptions
-  readonly #cache = new RangeCache()
+  readonly #cache = new RangeCache(monotonicMs)
 
   constructor(options: KvProxyOptions) {
     this.#options = options
@@ -105,10 +106,10 @@ export class KvProxy {
       if (cached.kind === 'hit') return cached.response
       if (cached.kind === 'compacted') throw rejection('COMPACTED')
     }
-    const { generation } = this.#cache
+    const stamp = this.#cache.stamp()
     const entry = { ...rangeOf(request), revision: request.revision }
     const response = await calls.range(request, caller)
-    this.#cache.add(name, { ...entry, response }, generation)
+    this.#cache.add(name, { ...entry, response }, stamp)
     metrics.cacheSize(this.#cache.size)
     return response
   }

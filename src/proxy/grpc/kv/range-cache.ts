@@ -5,6 +5,8 @@ const ENTRIES_MAX = 2048
 /** Maximum total size of cached requests and responses, and of one entry. */
 const BYTES_MAX = 64 * 1024 * 1024
 const ENTRY_BYTES_MAX = BYTES_MAX / 16
+/** How long a response is served after it was requested, ms. */
+const AGE_MS_MAX = 1000
 
 /** Keys as latin1: `end` is '' for one key, '\0' for all keys from `key` on, else exclusive. */
 export interface KeyRange {
@@ -15,6 +17,13 @@ export interface KeyRange {
 interface Entry extends KeyRange {
   readonly response: Uint8Array
   readonly revision: number
+}
+
+/** The state of the cache when a range is requested from a member. */
+export interface RequestStamp {
+  /** Counts the writes, so that a response requested before a write is not cached after it. */
+  readonly generation: number
+  readonly expiresAtMs: number
 }
 
 const endOf = ({ key, end }: KeyRange): string | undefined =>
@@ -36,12 +45,12 @@ type Cached =
 
 /**
  * LRU cache of responses to serializable ranges. A write through the proxy invalidates the
- * responses that it affects. Other writes go unnoticed, which "serializable" allows. A response at
- * a fixed revision stays valid until that revision is compacted.
+ * responses that it affects. Other writes, lease expiries and compactions go unnoticed, so every
+ * response expires after a second.
  */
 export class RangeCache {
   /** In LRU order. */
-  readonly #entries = new Map<string, Entry>()
+  readonly #entries = new Map<string, Entry & Pick<RequestStamp, 'expiresAtMs'>>()
   /** Single-key requests without a revision, by key. Most writes affect only these. */
   readonly #byKey = new Map<string, Set<string>>()
   /** Multi-key requests without a revision. */
@@ -49,16 +58,20 @@ export class RangeCache {
   #bytes = 0
   #compactedRevision = 0
   #generation = 0
+  readonly #nowMs: () => number
+
+  /** `nowMs` is a monotonic clock. */
+  constructor(nowMs: () => number) {
+    this.#nowMs = nowMs
+  }
 
   get size(): number {
     return this.#entries.size
   }
 
-  /**
-   * Incremented by every write, so that a response requested before a write is not cached after it.
-   */
-  get generation(): number {
-    return this.#generation
+  /** Call this before a range is requested, and pass the result to `add`. */
+  stamp(): RequestStamp {
+    return { generation: this.#generation, expiresAtMs: this.#nowMs() + AGE_MS_MAX }
   }
 
   get(request: string, revision: number): Cached {
@@ -67,20 +80,22 @@ export class RangeCache {
       return { kind: 'compacted' }
     }
     const entry = this.#entries.get(request)
-    if (entry === undefined) return { kind: 'miss' }
+    if (entry === undefined || entry.expiresAtMs <= this.#nowMs()) {
+      this.#remove(request)
+      return { kind: 'miss' }
+    }
     this.#entries.delete(request)
     this.#entries.set(request, entry)
     return { kind: 'hit', response: entry.response }
   }
 
-  /** `generation` is the cache's generation when the range was requested. */
-  add(request: string, entry: Entry, generation: number): void {
+  add(request: string, entry: Entry, { generation, expiresAtMs }: RequestStamp): void {
     if (entry.revision === 0 && generation !== this.#generation) return
     if (entry.revision > 0 && entry.revision < this.#compactedRevision) return
     const bytes = request.length + entry.response.length
     if (bytes > ENTRY_BYTES_MAX) return
     this.#remove(request)
-    this.#entries.set(request, { ...entry, response: ownedBytes(entry.response) })
+    this.#entries.set(request, { ...entry, expiresAtMs, response: ownedBytes(entry.response) })
     this.#bytes += bytes
     if (entry.revision === 0) this.#index(request, entry)
     for (const oldest of this.#entries.keys()) {

@@ -6,21 +6,32 @@ import { overlaps, RangeCache } from '../../../../src/proxy/grpc/kv/range-cache.
 const bytes = (text: string): Uint8Array => new TextEncoder().encode(text)
 
 function add(cache: RangeCache, name: string, key: string, end = '', revision = 0): void {
-  cache.add(name, { key, end, revision, response: bytes(name) }, cache.generation)
+  cache.add(name, { key, end, revision, response: bytes(name) }, cache.stamp())
 }
 const kindOf = (cache: RangeCache, name: string, revision = 0): string =>
   cache.get(name, revision).kind
 
 describe('a cached response', () => {
   test('is returned for the same request', () => {
-    const cache = new RangeCache()
+    const cache = new RangeCache(() => 0)
     expect(kindOf(cache, 'a')).toBe('miss')
     add(cache, 'a', 'a')
     expect(cache.get('a', 0)).toEqual({ kind: 'hit', response: bytes('a') })
   })
 
+  test.each([0, 5])('at revision %d expires one second after its request', (revision) => {
+    let nowMs = 0
+    const cache = new RangeCache(() => nowMs)
+    const stamp = cache.stamp()
+    nowMs = 999
+    cache.add('a', { key: 'a', end: '', revision, response: bytes('a') }, stamp)
+    expect(kindOf(cache, 'a', revision)).toBe('hit')
+    nowMs = 1000
+    expect([kindOf(cache, 'a', revision), cache.size]).toEqual(['miss', 0])
+  })
+
   test('is invalidated only by a write to one of its keys', () => {
-    const cache = new RangeCache()
+    const cache = new RangeCache(() => 0)
     add(cache, 'a', 'a')
     add(cache, 'b', 'b')
     add(cache, 'a-c', 'a', 'c')
@@ -34,7 +45,7 @@ describe('a cached response', () => {
   })
 
   test('at a fixed revision survives writes, until that revision is compacted', () => {
-    const cache = new RangeCache()
+    const cache = new RangeCache(() => 0)
     add(cache, 'a@5', 'a', '', 5)
     cache.invalidate({ key: 'a', end: '' })
     expect(kindOf(cache, 'a@5', 5)).toBe('hit')
@@ -49,15 +60,15 @@ describe('a cached response', () => {
   })
 
   test('is not stored if a write happened while it was in flight', () => {
-    const cache = new RangeCache()
-    const { generation } = cache
+    const cache = new RangeCache(() => 0)
+    const stamp = cache.stamp()
     cache.invalidate({ key: 'a', end: '' })
-    cache.add('a', { key: 'a', end: '', revision: 0, response: bytes('old') }, generation)
+    cache.add('a', { key: 'a', end: '', revision: 0, response: bytes('old') }, stamp)
     expect(kindOf(cache, 'a')).toBe('miss')
   })
 
   test('is evicted in LRU order at the entry limit', () => {
-    const cache = new RangeCache()
+    const cache = new RangeCache(() => 0)
     for (let at = 0; at < 2048; at++) add(cache, `k${at}`, `k${at}`)
     expect(kindOf(cache, 'k0')).toBe('hit')
     add(cache, 'more', 'more')
@@ -68,17 +79,13 @@ describe('a cached response', () => {
   })
 
   test('is evicted at the byte limit, and not stored if it is too large', () => {
-    const cache = new RangeCache()
+    const cache = new RangeCache(() => 0)
     const large = new Uint8Array(4 * 1024 * 1024 - 10)
     for (let at = 0; at < 20; at++)
-      cache.add(
-        `k${at}`,
-        { key: `k${at}`, end: '', revision: 0, response: large },
-        cache.generation,
-      )
+      cache.add(`k${at}`, { key: `k${at}`, end: '', revision: 0, response: large }, cache.stamp())
     expect(cache.size).toBe(16)
     const response = new Uint8Array(large.length + 10)
-    cache.add('huge', { key: 'huge', end: '', revision: 0, response }, cache.generation)
+    cache.add('huge', { key: 'huge', end: '', revision: 0, response }, cache.stamp())
     expect(kindOf(cache, 'huge')).toBe('miss')
   })
 })
