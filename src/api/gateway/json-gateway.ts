@@ -17,14 +17,8 @@ import { type HeaderList, JSON_TYPE, sendResponse } from '../../net/http1/respon
 import type { ChunkedResponse, RpcFailure, RpcMethod } from '../../ports/rpc.js'
 import { callOptionsOf, fastPathOptionsOf } from './call-options.js'
 import { acquireSlot } from './call-slots.js'
-import { sendChunkedJson } from './chunked-response.js'
-import {
-  failureBody,
-  failureHeaders,
-  httpStatusOf,
-  SUCCESS_HEADERS,
-  sendFailure,
-} from './error-responses.js'
+import { sendChunkedJson, sendJson } from './chunked-response.js'
+import { failureBody, failureHeaders, httpStatusOf, sendFailure } from './error-responses.js'
 import { JsonError } from './json-parser.js'
 import { encodeRequestShared } from './json-request.js'
 import { messageText } from './json-response.js'
@@ -71,6 +65,7 @@ interface Exchange {
 /** The v3 API as JSON over HTTP: each request is a call of the method table. */
 export class Gateway {
   readonly #options: GatewayOptions
+  readonly #budget: MemoryBudget
   readonly #slots: Semaphore
   readonly #openCalls = new OpenCalls()
   readonly #routes = new Map<string, Route>()
@@ -79,6 +74,7 @@ export class Gateway {
 
   constructor(options: GatewayOptions) {
     this.#options = options
+    this.#budget = options.budget ?? new MemoryBudget()
     this.#slots = new Semaphore(options.callsMax ?? Number.POSITIVE_INFINITY)
     const methods = new Map(options.methods.map((method) => [method.path, method]))
     for (const [path, name] of METHOD_OF_PATH) {
@@ -157,6 +153,7 @@ export class Gateway {
       const borrowed = encodeRequestShared(method.request, body)
       checkSize(borrowed, this.#options.receiveBytesMax)
       const slots = this.#slots
+      const destination = { reply, baseHeaders, hasChunks: true }
       const callbacks: ResponseReceiver = {
         resolve: (response) => {
           slots.release()
@@ -170,11 +167,11 @@ export class Gateway {
             fail(error)
             return
           }
-          reply.send(200, baseHeaders, SUCCESS_HEADERS, text)
+          sendJson(destination, text)
         },
         resolveChunks: (chunks) => {
           slots.release()
-          sendChunkedJson(reply, baseHeaders, method.response, chunks)
+          sendChunkedJson(destination, method.response, chunks, this.#budget)
         },
         reject: (error) => {
           slots.release()
@@ -196,8 +193,8 @@ export class Gateway {
   }
 
   #stream(route: Route, exchange: Exchange): void {
-    const { budget = new MemoryBudget(), channel, onError } = this.#options
-    const limits = { budget, requestCharactersMax: this.bodyBytesMax }
+    const { channel, onError } = this.#options
+    const limits = { budget: this.#budget, requestCharactersMax: this.bodyBytesMax }
     const shared = { slots: this.#slots, openCalls: this.#openCalls }
     const call = { ...route, ...exchange, ...limits, ...shared, channel, onError }
     serveStream(call).catch((error: unknown) => {
@@ -229,10 +226,10 @@ export class Gateway {
         const result = await this.#call(called.path, encoded, { ...options, signal }).finally(() =>
           this.#slots.release(),
         )
-        if (isBytes(result)) {
-          const text = called.response.decode(result)
-          sendResponse(response, 200, [...headers, ...SUCCESS_HEADERS], text)
-        } else sendChunkedJson(new NodeReply(response), headers, method.response, result)
+        const hasChunks = request.httpVersion === '1.1' && !isOverWebSocket(request)
+        const destination = { reply: new NodeReply(response), baseHeaders: headers, hasChunks }
+        if (isBytes(result)) sendJson(destination, called.response.decode(result))
+        else sendChunkedJson(destination, method.response, result, this.#budget)
       }
       call().catch((error: unknown) => {
         sendFailure(response, headers, this.#failureOf(error))

@@ -3,12 +3,11 @@ import type { Duplex } from 'node:stream'
 import { MemoryBudget } from '../../base/scheduling/memory-budget.js'
 import { memoryOf } from '../../net/http1/request/request-memory.js'
 import type { ServerWebSocket, WebSocketUpgrade } from '../../net/http1/web-socket.js'
+import { mayBufferOutput } from './buffered-output.js'
 
 const NEWLINE = 10
 /** A longer line is sent before it is complete, so that it gets backpressure. */
 const BUFFERED_BYTES_MAX = 256 * 1024
-/** A long line of unknown size is buffered while all output is below this share of the budget. */
-const BUFFERED_SHARE_MAX = 1 / 8
 
 /** For the in-memory connection of each WebSocket: the sizes of the stream's lines in transit. */
 export const lineSizes = new WeakMap<Duplex, number[]>()
@@ -41,7 +40,7 @@ export function sendLines(
       if (size !== undefined) {
         webSocket.beginTextFrame(socket, size)
         state = 'in-frame'
-      } else if (budget.bytesOf('output') < budget.bytesMax * BUFFERED_SHARE_MAX) {
+      } else if (mayBufferOutput(budget)) {
         budget.reserve('output', bytes - reservedBytes)
         reservedBytes = bytes
       } else state = 'fragmenting'

@@ -24,7 +24,7 @@ export interface LocalGateway {
 }
 
 export async function startLocalGateway(
-  options: Pick<GatewayOptions, 'onError' | 'callsMax'>,
+  options: Pick<GatewayOptions, 'onError' | 'callsMax' | 'budget'>,
   answers?: ResponseMemoryBudget,
   gate?: FullDiskGate,
 ): Promise<LocalGateway> {
