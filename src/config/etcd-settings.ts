@@ -278,9 +278,11 @@ export interface EtcdSettings {
   readonly certificateRecheckInterval?: number | string | undefined
   /** TLS 1.2 cipher suites to allow, by their Go names. Empty: secure defaults. */
   readonly cipherSuites?: readonly string[] | undefined
-  /** Allowed CORS origins for the HTTP API (*: all). Default `*`. */
+  /** Origins of the web pages that may use the HTTP API (*: all). Empty: only the console. */
   readonly cors?: readonly string[] | undefined
-  /** Allowed Host header values in plaintext HTTP requests (*: all). Default `*`. */
+  /**
+   * Allowed Host header values in plaintext HTTP requests (*: all). Empty: checks only browsers.
+   */
   readonly hostWhitelist?: readonly string[] | undefined
   /** Minimum TLS version: TLS1.2 or TLS1.3. Default `TLS1.2`. */
   readonly tlsMinVersion?: string | undefined

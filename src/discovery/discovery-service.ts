@@ -7,8 +7,10 @@ import { createServer, type Server } from 'node:http'
 import { type FastifyInstance, type FastifyReply, type FastifyRequest, fastify } from 'fastify'
 import { isError } from '../base/any-realm.js'
 import { INT64, parseInteger } from '../cli/go-value.js'
+import { AccessControl } from '../net/http1/access-control.js'
 import { CONNECTION_HEADERS } from '../net/http1/connection-headers.js'
 import { NO_SCHEMAS } from '../net/http1/no-schemas.js'
+import { PAGE_HEADERS } from '../net/http1/request/browser.js'
 import { spareDescriptorCheck } from '../platform/process/open-files.js'
 import type { Log } from '../ports/log.js'
 import { AcceptBatcher } from '../runtime/accept-batcher.js'
@@ -39,8 +41,16 @@ const BODY_BYTES_MAX = 64 * 1024
 /** Most requests in flight are long polls of members. */
 const REQUESTS_MAX = 10_000
 
-/** Request headers that are regenerated for the upstream request. */
-const REQUEST_HEADERS = new Set([...CONNECTION_HEADERS, 'host', 'content-length', 'expect'])
+/** Request headers that are regenerated or omitted in the upstream request. */
+const REQUEST_HEADERS = new Set([
+  ...CONNECTION_HEADERS,
+  ...PAGE_HEADERS,
+  'host',
+  'content-length',
+  'expect',
+])
+/** The service allows no cross-origin requests, whatever its cluster does. */
+const RESPONSE_HEADERS = new Set([...CONNECTION_HEADERS, 'access-control-allow-origin'])
 /** Known paths, which respond to a wrong method with 405 instead of 404. */
 const KNOWN = /^\/(?:|new|health|metrics|robots\.txt|[a-f0-9]{32}(?:\/[^/]+|\/_config\/size)?)\/?$/
 const NOT_FOUND = '404 page not found'
@@ -156,7 +166,7 @@ class DiscoveryService {
       )
       return reply
         .code(answer.statusCode ?? 502)
-        .headers(withoutHeaders(answer.headers, CONNECTION_HEADERS))
+        .headers(withoutHeaders(answer.headers, RESPONSE_HEADERS))
         .send(answer)
     } catch (error) {
       if (client.signal.aborted) return reply.hijack()
@@ -177,6 +187,11 @@ function countedEndpoint(route: string | undefined): CountedEndpoint | undefined
 /** Creates the service as a fastify application, which the caller listens on and closes. */
 export function createDiscoveryService(options: DiscoveryServiceOptions): FastifyInstance {
   const service = new DiscoveryService(options)
+  const access = new AccessControl({
+    corsOrigins: [],
+    ownHosts: [options.urlPrefix ?? ''],
+    hostFlag: '--host',
+  })
   const app = fastify({
     ...NO_SCHEMAS,
     bodyLimit: BODY_BYTES_MAX,
@@ -188,8 +203,9 @@ export function createDiscoveryService(options: DiscoveryServiceOptions): Fastif
     routerOptions: { ignoreTrailingSlash: true },
     serverFactory: (handler) => {
       const server = options.server ?? createServer()
-      server.on('connection', enableKeepAlive).on('request', handler)
-      return server
+      return server.on('connection', enableKeepAlive).on('request', (request, response) => {
+        if (access.check(request, response) !== undefined) handler(request, response)
+      })
     },
   })
   const batcher = new AcceptBatcher(app.server, spareDescriptorCheck(app.server))

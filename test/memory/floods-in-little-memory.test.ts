@@ -282,13 +282,7 @@ describe('the table of routes', () => {
       fastify.addHook('onRoute', ({ url }) => void routes.add(url))
     }
     subscribe('fastify.initialization', onApp)
-    const config = {
-      corsOrigins: [],
-      hostWhitelist: [],
-      clientTls: {},
-      enableConsole: true,
-      enablePprof: true,
-    }
+    const config = { enableConsole: true, enablePprof: true }
     const options = { config, source: {}, gateway: {} } as unknown as ClientHttpOptions
     await (await createClientHttp(options)).app.close()
     unsubscribe('fastify.initialization', onApp)

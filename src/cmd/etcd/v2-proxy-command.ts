@@ -15,7 +15,7 @@ import type { Log } from '../../ports/log.js'
 import { ClusterFile } from '../../proxy/v2/cluster-file.js'
 import { V2Proxy } from '../../proxy/v2/v2-proxy.js'
 import { findCluster } from '../../server/bootstrap/discover-cluster.js'
-import { accessRulesOf } from '../../server/client-port/access-rules.js'
+import { pageRulesOf } from '../../server/client-port/access-rules.js'
 import { UrlListeners } from '../../server/listeners/url-listeners.js'
 import { identityOf } from '../../server/tls/identities.js'
 
@@ -164,7 +164,7 @@ export async function startV2Proxy(start: V2ProxyStart): Promise<RunningV2Proxy>
     findUrls: () => list.clientUrls(),
     // Without a client certificate, the peer certificate is used for both.
     dial: dialOptions(config, isClientTlsEmpty ? peerTls : clientTls, clientTls.isAuto),
-    ...accessRulesOf(config),
+    ...pageRulesOf(config),
     entropy: systemEntropy,
     log,
   })

@@ -166,16 +166,16 @@ export const securityFlags = [
   {
     name: 'cors',
     kind: 'origins',
-    default: '*',
     since: '2.3',
-    help: 'Allowed CORS origins for the HTTP API (*: all).',
+    help: 'Origins of the web pages that may use the HTTP API (*: all). Empty: only the console.',
   },
   {
     name: 'host-whitelist',
     kind: 'set',
-    default: '*',
     since: '3.4',
-    help: 'Allowed Host header values in plaintext HTTP requests (*: all).',
+    help:
+      'Allowed Host header values in plaintext HTTP requests (*: all). ' +
+      'Empty: checks only browsers.',
   },
   {
     name: 'tls-min-version',

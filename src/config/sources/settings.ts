@@ -101,7 +101,7 @@ function defaultValue(flag: FlagDefinition): FlagValue {
   if (flag.kind === 'removed') return false
   if (flag.kind === 'ignored') return false
   if (flag.kind === 'address') return undefined
-  const isMany = flag.kind === 'urls' || flag.kind === 'list' || flag.kind === 'set'
+  const isMany = ['urls', 'origins', 'list', 'set'].includes(flag.kind)
   if (isMany && flag.default === '') return []
   const parsed = parseFlagText(flag, flag.default)
   invariant(parsed.kind === 'value', 'a default value is valid', () => flag.name)

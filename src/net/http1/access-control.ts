@@ -1,61 +1,42 @@
 /** The access step, which every HTTP request passes before it reaches a handler. */
 import type { IncomingMessage, ServerResponse } from 'node:http'
-import {
-  createHttpAccess,
-  type HttpAccess,
-  type HttpAccessOptions,
-  withoutPort,
-} from '../../base/net/http-access.js'
-import { pageOriginOf } from './page-origin.js'
+import { createHttpAccess, type HttpAccess, withoutPort } from '../../base/net/http-access.js'
+import { type PageOrigin, type PageRules, pageClassifier, spellingsOf } from './page-origin.js'
+import { isEncrypted, isWebSocket, requestedHost } from './request/request-facts.js'
 import { type HeaderList, sendResponse, sendTextResponse } from './response/send.js'
 
-export interface AccessRules extends Omit<HttpAccessOptions, 'isSecure'> {
+export interface AccessRules extends PageRules {
+  /** The only hosts that any client may address over plain HTTP. Default, empty or `*`: all. */
+  readonly hostWhitelist?: readonly string[]
   /** Whether every TLS connection has presented a client certificate. Default: false. */
   readonly requiresCertificates?: boolean
+  /** For a server without `--cors`: the flag that sets `ownHosts`. */
+  readonly hostFlag?: string
 }
 
-const ORIGIN_REJECTED = 'cross-origin request rejected: add the origin of this web page to --cors'
 /** Authorization schemes that browsers add automatically, whichever page opens a WebSocket. */
 const ADDED_BY_BROWSERS = /^(?:basic|digest|negotiate|ntlm) /i
-
-/** Whether the request arrived over TLS. */
-export const isEncrypted = ({ socket }: IncomingMessage): boolean =>
-  'encrypted' in socket && socket.encrypted === true
-
-/**
- * The host that a request addresses. An absolute request target takes precedence over the Host
- * header (RFC 9112 3.2.2).
- */
-function requestedHost({ url = '', headers }: IncomingMessage): string | undefined {
-  const authority = /^[a-z][a-z\d+.-]*:\/\/([^/?#]*)/i.exec(url)?.[1]
-  return authority === undefined ? headers.host : authority.replace(/^.*@/, '')
-}
-
-/** Whether the request is a WebSocket handshake. */
-export const isWebSocket = ({ headers }: IncomingMessage): boolean =>
-  headers.upgrade?.toLowerCase() === 'websocket' && /\bupgrade\b/i.test(headers.connection ?? '')
 
 /** Applies the CORS, origin and host rules of a listener. */
 export class AccessControl {
   readonly #rules: AccessRules
   readonly #onRejectedHost: ((host: string) => void) | undefined
+  readonly #pageOf: (request: IncomingMessage) => PageOrigin
   readonly #plain: HttpAccess
   readonly #secure: HttpAccess
 
   constructor(rules: AccessRules, onRejectedHost?: (host: string) => void) {
+    const { hostWhitelist = [] } = rules
+    const corsOrigins = rules.corsOrigins.flatMap(spellingsOf)
     this.#rules = rules
     this.#onRejectedHost = onRejectedHost
-    this.#plain = createHttpAccess({ ...rules, isSecure: false })
-    this.#secure = createHttpAccess({ ...rules, isSecure: true })
+    this.#pageOf = pageClassifier(rules)
+    this.#plain = createHttpAccess({ corsOrigins, hostWhitelist, isSecure: false })
+    this.#secure = createHttpAccess({ corsOrigins, hostWhitelist, isSecure: true })
   }
 
   /** Returns the CORS headers for the response, or rejects the request and returns undefined. */
   check(request: IncomingMessage, response: ServerResponse): HeaderList | undefined {
-    if (!this.#isPageAllowed(request)) {
-      if (isWebSocket(request)) response.shouldKeepAlive = false
-      sendTextResponse(response, 403, [], ORIGIN_REJECTED)
-      return undefined
-    }
     const requested = requestedHost(request)
     const access = isEncrypted(request) ? this.#secure : this.#plain
     const headers = access(requested, request.headers.origin)
@@ -63,8 +44,17 @@ export class AccessControl {
       const host = withoutPort(requested ?? '')
       this.#onRejectedHost?.(host)
       sendTextResponse(response, 421, [], misdirected(host))
+      return undefined
     }
-    return headers
+    const page = this.#pageOf(request)
+    if (!this.#isAllowed(page, request)) {
+      if (isWebSocket(request)) response.shouldKeepAlive = false
+      sendTextResponse(response, 403, [], pageRejection(page, request, this.#rules.hostFlag))
+      return undefined
+    }
+    // Without `--cors`, programs get etcd's headers for `*`. A browser must not: it would let any
+    // page read the response from its cache.
+    return page !== 'none' && this.#rules.corsOrigins.length === 0 ? [] : headers
   }
 
   /** Like `check`, but also responds to OPTIONS requests, as etcd's client port does. */
@@ -75,30 +65,52 @@ export class AccessControl {
     return undefined
   }
 
-  /** The rules for the fast path, which leaves a request to `admit` if they return undefined. */
+  /** The rules for the fast path, which leaves browsers and rejected hosts to `admit`. */
   forFastPath(isSecure: boolean): HttpAccess {
-    if (!isSecure) return this.#plain
-    if (this.#rules.requiresCertificates !== true) return this.#secure
-    return (host, origin) => (origin === undefined ? this.#secure(host, origin) : undefined)
+    return isSecure ? this.#secure : this.#plain
   }
 
-  /** Whether the request may use the credentials that a browser holds, such as cookies. */
+  /** Whether an admitted request may use the credentials that a browser holds, such as cookies. */
   isTrusted(request: IncomingMessage): boolean {
-    return pageOriginOf(request, this.#rules.corsOrigins) === 'trusted'
+    return this.#pageOf(request) !== 'public'
   }
 
   /**
-   * Browsers do not apply CORS to WebSockets, so the server must. A page that only `*` allows may
-   * not use the browser's client certificate, or the credentials that its user gave to a reverse
-   * proxy.
+   * A page that only `*` allows may not use the browser's client certificate, or the credentials
+   * that its user gave to a reverse proxy.
    */
-  #isPageAllowed(request: IncomingMessage): boolean {
-    const origin = pageOriginOf(request, this.#rules.corsOrigins)
-    if (origin === 'trusted') return true
+  #isAllowed(page: PageOrigin, request: IncomingMessage): boolean {
+    if (page !== 'public') return page === 'none' || page === 'trusted'
     if (this.#rules.requiresCertificates === true && isEncrypted(request)) return false
-    if (!isWebSocket(request)) return true
-    return origin === 'public' && !ADDED_BY_BROWSERS.test(request.headers.authorization ?? '')
+    return !isWebSocket(request) || !ADDED_BY_BROWSERS.test(request.headers.authorization ?? '')
   }
+}
+
+/**
+ * Names the flag that allows a page. It suggests `--cors` for an unknown host too, because
+ * `--host-whitelist` would reject the programs that use other names.
+ */
+function pageRejection(page: PageOrigin, request: IncomingMessage, hostFlag?: string): string {
+  const { origin, 'sec-fetch-site': site } = request.headers
+  if (page !== 'unknown-host') {
+    if (hostFlag !== undefined) return 'cross-origin request rejected'
+    return `cross-origin request rejected: allow the origin of this web page with ${corsFlag(origin)}`
+  }
+  const host = requestedHost(request) ?? ''
+  // Browsers send `Sec-Fetch-Site` to a name only over HTTPS, which a proxy has then terminated.
+  const own = `${site === undefined ? 'http' : 'https'}://${host}`
+  return (
+    `browser request rejected to prevent DNS rebinding: ${JSON.stringify(withoutPort(host))} is ` +
+    'not a known name of this server. Use its IP address, or restart it with ' +
+    (hostFlag === undefined ? corsFlag(origin ?? own) : `this name in ${hostFlag}`)
+  )
+}
+
+/** `--cors` with the value that allows an origin, if there is one. */
+function corsFlag(origin = ''): string {
+  if (!/^https?:\/\/[\w.:[\]-]+$/.test(origin)) return '--cors'
+  if (/:\d+$/.test(origin)) return `--cors=${origin}`
+  return `--cors=${origin}:${origin.startsWith('https:') ? 443 : 80}`
 }
 
 function misdirected(host: string): string {

@@ -1,30 +1,78 @@
 /**
  * Classifies the web page that caused a request. A browser attaches cookies and client certificates
  * to the requests of any page, and applies CORS neither to WebSockets nor to sending a simple POST.
+ * A page whose name an attacker has pointed at this server (DNS rebinding) even has its origin.
  */
 import type { IncomingMessage } from 'node:http'
+import { isIP } from 'node:net'
+import { withoutPort } from '../../base/net/http-access.js'
+import { isFromBrowser } from './request/browser.js'
+import { isEncrypted, isWebSocket, requestedHost } from './request/request-facts.js'
 
 /**
- * - `trusted`: no page, a page of this server, or one whose origin `--cors` names. It may use the
+ * - `none`: the client is not a browser.
+ * - `trusted`: a page of this server, or one whose origin `--cors` names. It may use the
  *   credentials that the browser holds.
  * - `public`: allowed only by `--cors '*'`. It must bring its own credentials.
- * - `foreign`: not allowed by `--cors`.
+ * - `foreign`: a page of another origin.
+ * - `unknown-host`: a browser that uses plain HTTP and a name that may be rebound.
  */
-type PageOrigin = 'trusted' | 'public' | 'foreign'
+export type PageOrigin = 'none' | 'trusted' | 'public' | 'foreign' | 'unknown-host'
 
-/** Classifies a request by its `Origin` header. */
-export function pageOriginOf(
-  { headers }: Pick<IncomingMessage, 'headers'>,
-  corsOrigins: readonly string[],
-): PageOrigin {
-  const { origin, host, 'x-forwarded-host': forwarded } = headers
-  if (origin === undefined) return 'trusted'
-  const authority = origin.replace(/^[a-z]+:\/\//, '')
-  // A page cannot set these headers. The last two survive a reverse proxy that rewrites `Host`.
-  const isSameOrigin =
-    authority === host ||
-    authority === forwarded?.toString().split(',')[0] ||
-    headers['sec-fetch-site'] === 'same-origin'
-  if (isSameOrigin || (origin !== '*' && corsOrigins.includes(origin))) return 'trusted'
-  return corsOrigins.length === 0 || corsOrigins.includes('*') ? 'public' : 'foreign'
+export interface PageRules {
+  /** Origins whose pages may use the server; `*` = all. */
+  readonly corsOrigins: readonly string[]
+  /** The server's names besides IP addresses and `localhost`, as hosts or URLs; `*` = all. */
+  readonly ownHosts?: readonly string[]
+}
+
+const authorityOf = (url: string): string => url.replace(/^[a-z]+:\/\//, '').replace(/\/.*/s, '')
+const nameOf = (authority: string): string => withoutPort(authority).toLowerCase()
+const forwardedHostOf = ({ headers }: IncomingMessage): string | undefined =>
+  headers['x-forwarded-host']?.toString().split(',')[0]
+
+/** An origin as `--cors` has it, with a port, and as browsers send it, without a default port. */
+export const spellingsOf = (origin: string): readonly string[] => [
+  origin,
+  origin.toLowerCase().replace(/^(http:.*):80$|^(https:.*):443$/, '$1$2'),
+]
+
+function isFromPage(request: IncomingMessage): boolean {
+  const { method, headers } = request
+  const isBrowser = (): boolean => isFromBrowser((name) => headers[name]?.toString())
+  // Browsers send an origin with every other method.
+  if (!headers.origin) return (method === 'GET' || method === 'HEAD') && isBrowser()
+  if (!isWebSocket(request) || isBrowser()) return true
+  // Some WebSocket libraries make up an origin from the URL that they connect to, or `localhost`.
+  const usual = [headers.host ?? '', forwardedHostOf(request) ?? '', 'localhost'].map(nameOf)
+  return !usual.includes(nameOf(authorityOf(headers.origin)))
+}
+
+/** Compiles the rules into a function that classifies a request. */
+export function pageClassifier(rules: PageRules): (request: IncomingMessage) => PageOrigin {
+  const { corsOrigins, ownHosts = [] } = rules
+  const listed = new Set(corsOrigins.filter((origin) => origin !== '*').flatMap(spellingsOf))
+  const names = new Set(['localhost', ...ownHosts, ...corsOrigins].map(authorityOf).map(nameOf))
+  const isOwnName = (authority: string): boolean =>
+    names.has('*') || names.has(nameOf(authority)) || isIP(nameOf(authority)) !== 0
+
+  function isOwnPage(request: IncomingMessage): boolean {
+    const { origin, host, 'sec-fetch-site': site, 'sec-fetch-mode': mode } = request.headers
+    // A link may lead here from any page, which cannot read the response.
+    if (origin === undefined) return mode === 'navigate' || !/-site$/.test(site ?? '')
+    const authority = authorityOf(origin)
+    if (authority === host || site === 'same-origin') return true
+    // A reverse proxy has rewritten `Host`, so the name in the origin is not yet checked.
+    const isForwarded = authority === forwardedHostOf(request)
+    return isForwarded && (origin.startsWith('https:') || isOwnName(authority))
+  }
+
+  return (request) => {
+    if (!isFromPage(request)) return 'none'
+    if (listed.has(request.headers.origin ?? '')) return 'trusted'
+    // Over TLS, the certificate proves the name.
+    if (!isEncrypted(request) && !isOwnName(requestedHost(request) ?? '')) return 'unknown-host'
+    if (isOwnPage(request)) return 'trusted'
+    return corsOrigins.includes('*') ? 'public' : 'foreign'
+  }
 }

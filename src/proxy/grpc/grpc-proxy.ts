@@ -114,6 +114,7 @@ export class GrpcProxy {
       dial: options.httpDial,
       clusterProblem: () => this.#healthProblem(),
       proxyProblem: () => this.#healthProblem(),
+      advertiseUrl: options.advertiseUrl,
       hasProfiles: options.hasProfiles,
       log: options.log,
     })

@@ -1,6 +1,7 @@
 import type { IncomingMessage, Server, ServerResponse } from 'node:http'
 import { isProfilePath, serveProfile, startProfiling } from '../../api/ops/pprof-routes.js'
 import { failureText } from '../../base/failure-text.js'
+import { AccessControl } from '../../net/http1/access-control.js'
 import { sendBuffered } from '../../net/http1/buffered-request.js'
 import {
   sendMethodNotAllowed,
@@ -28,6 +29,8 @@ interface HttpEndpointsOptions {
   readonly clusterProblem: () => Promise<string | undefined>
   /** Why this proxy cannot serve clients, or `undefined`. */
   readonly proxyProblem: () => Promise<string | undefined>
+  /** `--advertise-client-url`: besides IP addresses, the name that browsers may use. */
+  readonly advertiseUrl: string
   /** Whether /debug/pprof is enabled. */
   readonly hasProfiles: boolean
   readonly log: Log
@@ -43,7 +46,13 @@ export class HttpEndpoints {
   constructor(options: HttpEndpointsOptions) {
     this.#options = options
     if (options.hasProfiles) startProfiling()
+    const access = new AccessControl({
+      corsOrigins: [],
+      ownHosts: [options.advertiseUrl],
+      hostFlag: '--advertise-client-url',
+    })
     this.server = createSerialServer({ allowsHalfClose: true }, (request, response) => {
+      if (access.check(request, response) === undefined) return
       this.#handle(request, response).catch((error: unknown) => {
         options.log.error('failed to respond to a request', { error: failureText(error) })
         response.destroy()

@@ -8,6 +8,7 @@ import {
 import { isError } from '../../base/any-realm.js'
 import { unmapIpv4 } from '../../base/net/unmap-ipv4.js'
 import { CONNECTION_HEADERS } from '../../net/http1/connection-headers.js'
+import { PAGE_HEADERS } from '../../net/http1/request/browser.js'
 import { isReadMethod, isResetOfReusedSocket, whenConnected } from '../../net/http1/resend.js'
 import {
   beginResponse,
@@ -41,7 +42,7 @@ interface ForwarderOptions {
  */
 const REQUEST_FRAMING = new Set(['content-length', 'expect'])
 const FORWARDED_FOR = 'x-forwarded-for'
-/** The proxy sets these itself. Browsers reject a response that has them twice. */
+/** The proxy decides on these itself. */
 const ACCESS_CONTROL = /^access-control-/
 
 type Header = readonly [name: string, value: string]
@@ -52,14 +53,13 @@ function* headersOf(message: IncomingMessage): Generator<Header> {
     yield [rawHeaders[at] ?? '', rawHeaders[at + 1] ?? '']
 }
 
-/** The request headers to forward to a member. `access` is empty if the origin is not allowed. */
-function requestHeaders(request: IncomingMessage, body: Buffer, access: HeaderList): string[] {
+/** The request headers to forward to a member. */
+function requestHeaders(request: IncomingMessage, body: Buffer): string[] {
   const headers: string[] = []
   const forwardedFor: string[] = []
   for (const [name, value] of headersOf(request)) {
     const known = name.toLowerCase()
-    // The member would mistake the proxy's client certificate for the browser's.
-    if (known === 'origin' && access.length > 0) continue
+    if (PAGE_HEADERS.has(known)) continue
     if (known === FORWARDED_FOR) forwardedFor.push(value)
     else if (!CONNECTION_HEADERS.has(known) && !REQUEST_FRAMING.has(known))
       headers.push(name, value)
@@ -129,7 +129,7 @@ export class V2Forwarder {
       sendMessageResponse(response, 503, passed.access, `httpproxy: ${text}`)
       return
     }
-    const headers = requestHeaders(request, passed.body, passed.access)
+    const headers = requestHeaders(request, passed.body)
     const exchange: Exchange = {
       request,
       response,
@@ -271,7 +271,7 @@ function relayResponse(
   setHeaders(response, access)
   for (const [name, value] of headersOf(upstream)) {
     const known = name.toLowerCase()
-    if (CONNECTION_HEADERS.has(known) || (access.length > 0 && ACCESS_CONTROL.test(known))) continue
+    if (CONNECTION_HEADERS.has(known) || ACCESS_CONTROL.test(known)) continue
     if (known === 'date') response.setHeader(name, value)
     else response.appendHeader(name, value)
   }

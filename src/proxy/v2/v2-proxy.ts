@@ -24,7 +24,7 @@ import { V2ProxyMetrics } from './v2-proxy-metrics.js'
 const CONFIG_PATH = '/v2/config/local/proxy'
 const METRICS_PATH = '/metrics'
 
-export interface V2ProxyOptions extends Omit<AccessRules, 'hostWhitelist'> {
+export interface V2ProxyOptions extends AccessRules {
   /** `readonly` rejects every method but GET. */
   readonly mode: 'on' | 'readonly'
   /** Fetches the members' client URLs; empty if no member responds. Must not reject. */
@@ -59,8 +59,7 @@ export class V2Proxy {
       director: this.#director,
       metrics: this.#metrics,
     })
-    // The proxy does not check the Host header; the member that gets the request may.
-    this.#access = new AccessControl({ ...options, hostWhitelist: [] })
+    this.#access = new AccessControl(options)
     this.server = createSerialServer({}, (request, response) => this.#handle(request, response))
   }
 

@@ -2,17 +2,23 @@ import type { ServerConfig } from '../../config/server-config.js'
 import { AccessControl, type AccessRules } from '../../net/http1/access-control.js'
 import type { Log } from '../../ports/log.js'
 
-export type AccessConfig = Pick<ServerConfig, 'clientTls' | 'corsOrigins' | 'hostWhitelist'>
+export type AccessConfig = Pick<
+  ServerConfig,
+  'advertiseClientUrls' | 'initialAdvertisePeerUrls' | 'clientTls' | 'corsOrigins' | 'hostWhitelist'
+>
 
-/** The rules of the client URLs. As in etcd, a trusted CA file alone requires certificates. */
-export const accessRulesOf = (config: AccessConfig): AccessRules => ({
+/** The rules for web pages. As in etcd, a trusted CA file alone requires certificates. */
+export const pageRulesOf = (config: AccessConfig): AccessRules => ({
   corsOrigins: config.corsOrigins,
-  hostWhitelist: config.hostWhitelist,
+  ownHosts: [
+    ...[...config.advertiseClientUrls, ...config.initialAdvertisePeerUrls].map(({ host }) => host),
+    ...config.hostWhitelist,
+  ],
   requiresCertificates: config.clientTls.certAuth || config.clientTls.trustedCaFile !== '',
 })
 
-/** The access step of a member's client port. */
+/** The access step of a member's client port, where `--host-whitelist` binds every client. */
 export const clientAccess = (config: AccessConfig, log: Log): AccessControl =>
-  new AccessControl(accessRulesOf(config), (host) =>
+  new AccessControl({ ...pageRulesOf(config), hostWhitelist: config.hostWhitelist }, (host) =>
     log.warn('rejecting HTTP request to prevent DNS rebinding attacks', { host }),
   )

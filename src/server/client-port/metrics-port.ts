@@ -2,19 +2,21 @@ import type { Socket } from 'node:net'
 import type { FastifyInstance } from 'fastify'
 import type { OpsSource } from '../../api/ops/ops-routes.js'
 import type { ServerConfig } from '../../config/server-config.js'
+import { AccessControl } from '../../net/http1/access-control.js'
 import { OpenResponses } from '../../net/http1/response/open-responses.js'
 import { waitWhile } from '../../platform/timers.js'
 import type { TlsIdentity } from '../../platform/tls/tls.js'
 import type { Log } from '../../ports/log.js'
 import type { ConnectionLimits } from '../listeners/descriptor-budget.js'
 import { UrlListeners } from '../listeners/url-listeners.js'
+import { type AccessConfig, pageRulesOf } from './access-rules.js'
 import { createHttpApp } from './http-app.js'
 
 /** How long responses that are in flight at shutdown may take, ms. */
 const DELIVERY_GRACE_MS = 1000
 
 interface MetricsPortOptions {
-  readonly config: Pick<ServerConfig, 'listenMetricsUrls' | 'reusePort'>
+  readonly config: Pick<ServerConfig, 'listenMetricsUrls' | 'reusePort'> & AccessConfig
   readonly log: Log
   readonly source: OpsSource
 }
@@ -51,8 +53,14 @@ export class MetricsPort {
   async serve(identity: TlsIdentity | undefined): Promise<void> {
     const { config, source } = this.#options
     if (config.listenMetricsUrls.length === 0 || this.#app !== undefined) return
-    const none = { admit: () => [], addRoutes: () => undefined }
-    const app = await createHttpApp({ source, openAnswers: this.#openAnswers, ...none })
+    const access = new AccessControl(pageRulesOf(config))
+    const app = await createHttpApp({
+      source,
+      openAnswers: this.#openAnswers,
+      // As in etcd, this port sends no CORS headers.
+      admit: (request, response) => access.check(request, response) && [],
+      addRoutes: () => undefined,
+    })
     this.#app = app
     const targets = { http1: (socket: Socket): void => void app.server.emit('connection', socket) }
     this.#listeners.serve({ plain: targets, secure: identity && { identity, targets } })

@@ -1,7 +1,8 @@
 import type { IncomingMessage } from 'node:http'
 import type { Duplex } from 'node:stream'
 import { isGatewayPath, serveWebSocket } from '../../api/gateway/web-sockets.js'
-import { type AccessControl, isWebSocket } from '../../net/http1/access-control.js'
+import type { AccessControl } from '../../net/http1/access-control.js'
+import { isWebSocket } from '../../net/http1/request/request-facts.js'
 import type { OpenResponses } from '../../net/http1/response/open-responses.js'
 import { detachConnection } from '../../net/http1/serial-server.js'
 

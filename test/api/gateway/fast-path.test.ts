@@ -44,7 +44,7 @@ const requestHead = (path: string, body: string, more = ''): string =>
 
 test.each([
   ['/v3/kv/range', '{"key":"Zm9v"}'],
-  ['/v3beta/kv/range', '{"key":"Zm9v"}', 'Origin: http://a.example\r\n'],
+  ['/v3beta/kv/range', '{"key":"Zm9v"}'],
   ['/v3/kv/range', '{"key":"Zm9v","revision":99}'],
   ['/v3/kv/range', '{"key":"é"}'],
   ['/v3/kv/range', ''],

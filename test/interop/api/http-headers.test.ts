@@ -68,11 +68,7 @@ const REQUESTS: Readonly<Record<string, string>> = {
   'a redirect that looks like a host': request('GET //\\evil.test HTTP/1.1'),
   'a target with a host': request('GET http://y/v2/keys/none HTTP/1.1'),
   'a fragment': request('GET /v2/keys/none#x HTTP/1.1'),
-  'a browser asking for leave': request(
-    'OPTIONS /v2/members HTTP/1.1',
-    'Origin: http://q',
-    'Access-Control-Request-Method: PUT',
-  ),
+  'an OPTIONS request': request('OPTIONS /v2/members HTTP/1.1'),
   'a page that is not there': request('GET /nothing HTTP/1.1'),
   'three requests at once':
     lines('GET /v2/keys/none HTTP/1.1', 'Host: x', '') +

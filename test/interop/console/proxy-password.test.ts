@@ -34,7 +34,11 @@ describeWith(['daemon', 'chromium', 'nginx'], 'the console behind a password', (
   }
 
   beforeAll(async () => {
-    cluster = await Cluster.start({ name: 'console-password', kinds: ['ours'] })
+    cluster = await Cluster.start({
+      name: 'console-password',
+      kinds: ['ours'],
+      flags: ['--cors=https://x.example:443'],
+    })
     for (const [path, body] of [
       ['user/add', { name: 'root', password: 'secret' }],
       ['role/add', { name: 'root' }],

@@ -276,7 +276,7 @@ describe('access control', () => {
     return { status: response.statusCode, headers: response.headers, body: await text(response) }
   }
 
-  test('allows every origin if the CORS list is empty or contains *', async () => {
+  test('a program gets the headers for every origin if the CORS list is empty or contains *', async () => {
     for (const corsOrigins of [[], ['*'], ['http://a', '*']]) {
       guard({ corsOrigins })
       expect((await ask(from({}))).headers).toMatchObject({
@@ -291,9 +291,12 @@ describe('access control', () => {
     guard({ corsOrigins: ['http://a', 'http://b'] })
     const allowed = await ask(from({ origin: 'http://b' }))
     expect(allowed.headers['access-control-allow-origin']).toBe('http://b')
-    for (const headers of [{ origin: 'http://c' }, {}]) {
-      const answer = await ask(from(headers as Record<string, string>))
-      expect(answer.status).toBe(200)
+    for (const [headers, status] of [
+      [{ origin: 'http://c' }, 403],
+      [{}, 200],
+    ] as const) {
+      const answer = await ask(from(headers))
+      expect(answer.status).toBe(status)
       expect(answer.headers).not.toHaveProperty('access-control-allow-origin')
     }
   })

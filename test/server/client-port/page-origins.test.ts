@@ -58,10 +58,10 @@ function statuses(url: string, origin: string | undefined, tls: RequestOptions =
 
 const SERVED = [101, 200, 201]
 
-test('WebSockets respect --cors', async () => {
+test('WebSockets and forms respect --cors', async () => {
   const url = await start('http', { cors: [FRIEND] })
   for (const origin of [undefined, url, FRIEND]) expect(await statuses(url, origin)).toEqual(SERVED)
-  for (const origin of [OTHER, 'null']) expect(await statuses(url, origin)).toEqual([403, 200, 201])
+  for (const origin of [OTHER, 'null']) expect(await statuses(url, origin)).toEqual([403, 403, 403])
 })
 
 test('* does not let a page use a client certificate', async () => {
@@ -73,7 +73,7 @@ test('* does not let a page use a client certificate', async () => {
     key: readFileSync(keyFile),
     rejectUnauthorized: false,
   }
-  const url = await start('https', { certFile, keyFile, trustedCaFile: certFile })
+  const url = await start('https', { certFile, keyFile, trustedCaFile: certFile, cors: ['*'] })
   for (const origin of [undefined, url]) expect(await statuses(url, origin, tls)).toEqual(SERVED)
   expect(await statuses(url, OTHER, tls)).toEqual([403, 403, 403])
 })

@@ -3,13 +3,13 @@
  * decides whether it is valid HTTP.
  */
 
+import { isFromBrowser } from '../request/browser.js'
 import { ETCD_AUTHORIZATION } from '../request/etcd-authorization.js'
 import { type FormKind, formKind } from '../request/form-body.js'
 
 /** The headers that the fast path uses. */
 export interface SimpleHeaders {
   readonly host: string
-  readonly origin: string | undefined
   /** Whether the Content-Type announces a form. */
   readonly formKind: FormKind
   /** Empty if absent. */
@@ -23,18 +23,20 @@ export interface SimpleHeaders {
 }
 
 /**
- * Headers left to Node: other framing, upgrades, interim responses and the console's credentials.
+ * Headers left to Node: other framing, upgrades, interim responses, the origin of a web page and
+ * the console's credentials.
  */
 const UNUSUAL = new Set([
   'transfer-encoding',
   'upgrade',
+  'origin',
   'expect',
   'trailer',
   'te',
   ETCD_AUTHORIZATION,
 ])
 /** Headers that the fast path uses. Each may occur only once. */
-const KNOWN = new Set(['host', 'origin', 'content-type', 'content-length', 'authorization'])
+const KNOWN = new Set(['host', 'content-type', 'content-length', 'authorization'])
 
 const NAME = /[!#$%&'*+\-.^_`|~0-9A-Za-z]+/.source
 const VALUE = /[\x21-\x7e\x80-\xff](?:[\x20-\x7e\x80-\xff\t]*[\x21-\x7e\x80-\xff])?/.source
@@ -62,21 +64,20 @@ export function parseSimpleHeaders(block: string): SimpleHeaders | undefined {
       else if (!/^keep-alive$/i.test(value)) return undefined
     }
     hasGrpc ||= name.startsWith('grpc-')
-    if (!KNOWN.has(name)) continue
-    if (found.has(name)) return undefined
+    if (found.has(name) && KNOWN.has(name)) return undefined
     // Empty credentials are rejected, unlike absent ones.
     if (name === 'authorization' && value === '') return undefined
     // Node's parser rejects a tab after the length.
     if (name === 'content-length' && line.includes('\t')) return undefined
     found.set(name, value)
   }
+  if (isFromBrowser((name) => found.get(name))) return undefined
   const host = found.get('host')
   const length = found.get('content-length') ?? '0'
   if (host === undefined || !HOST.test(host)) return undefined
   if (!/^[0-9]{1,9}$/.test(length)) return undefined
   return {
     host,
-    origin: found.get('origin'),
     formKind: formKind(found.get('content-type')),
     authorization: found.get('authorization') ?? '',
     hasGrpc,

@@ -77,7 +77,7 @@ export class SimpleRequestParser {
     )
     const fields = this.#fieldsOf(text.slice(lineEnd + 2, headEnd))
     if (target === undefined || fields === undefined) return undefined
-    const baseHeaders = this.#access(fields.host, fields.origin)
+    const baseHeaders = this.#access(fields.host)
     if (baseHeaders === undefined) return undefined
     const bodyStart = headEnd + HEADERS_END.length
     const length = bodyStart + fields.contentLength
@@ -95,7 +95,7 @@ export class SimpleRequestParser {
     const headEnd = text.indexOf(HEADERS_END, lineEnd)
     const fields = headEnd <= lineEnd ? undefined : this.#fieldsOf(text.slice(lineEnd + 2, headEnd))
     if (fields === undefined || fields.hasGrpc) return undefined
-    const baseHeaders = this.#access(fields.host, fields.origin)
+    const baseHeaders = this.#access(fields.host)
     const bodyStart = headEnd + HEADERS_END.length
     const length = bodyStart + fields.contentLength
     if (fields.contentLength > FAST_PATH_BODY_BYTES_MAX) return undefined
