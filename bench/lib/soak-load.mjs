@@ -120,8 +120,10 @@ export async function prepareLoad({ client, url, urls }) {
     }
   }
 
+  const asRoot = { authorization: `Basic ${btoa(`${ROOT.user}:${ROOT.password}`)}` }
+
   function putV2(path) {
-    const headers = { 'content-type': 'application/x-www-form-urlencoded' }
+    const headers = { ...asRoot, 'content-type': 'application/x-www-form-urlencoded' }
     const form = new URLSearchParams({ value: randomValue(200).toString('base64') })
     return httpsCall(url + path, { method: 'PUT', headers, body: `${form}` })
   }
@@ -148,8 +150,8 @@ export async function prepareLoad({ client, url, urls }) {
     gatewayList: [20, () => overGateway('/v3/kv/range', gatewayList)],
     gatewayPut: [2, () => overGateway('/v3/kv/put', gatewayPut())],
     v2Put: [2, () => putV2(v2Path())],
-    v2Get: [2, () => httpsCall(url + v2Path())],
-    v2List: [0.5, () => httpsCall(`${url}/v2/keys/stable`)],
+    v2Get: [2, () => httpsCall(url + v2Path(), { headers: asRoot })],
+    v2List: [0.5, () => httpsCall(`${url}/v2/keys/stable`, { headers: asRoot })],
     metrics: [0.1, () => httpsCall(`${url}/metrics`)],
   }
 }

@@ -68,6 +68,11 @@ export class MemberClient {
     return this.#login?.user
   }
 
+  /** The token of that user. */
+  get token(): string | undefined {
+    return this.#login?.token
+  }
+
   /** Rejects with the reason when the name or the password is wrong. */
   async authenticate(name: string, password: string): Promise<void> {
     const body = JSON.stringify({ name, password })

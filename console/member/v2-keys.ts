@@ -1,3 +1,4 @@
+import { V3_ROOT_NEEDED } from '../../src/base/v2/auth-errors.js'
 import { type ByteString, fromText, toBase64 } from '../data/byte-string.js'
 import { CallFailure, type MemberClient } from './member-client.js'
 import { CREDENTIALS_HEADER } from './responses.js'
@@ -36,6 +37,7 @@ const ALREADY_EXISTS = 105
 const NEEDS_USER = 110
 /** The error message of the v2 endpoints other than `/v2/keys`. */
 const NO_USER = 'Insufficient credentials'
+const NEEDS_ROOT = 'Only a user with the root role may use v2 keys.'
 /** Clearer replacements for the API's error messages. */
 const MESSAGES: Readonly<Record<number, string>> = {
   [COMPARE_FAILED]:
@@ -52,11 +54,16 @@ interface V2KeysOptions {
   readonly signIn: (submit: (name: string, password: string) => Promise<void>) => Promise<boolean>
 }
 
+const needsSignIn = (error: unknown): error is CallFailure =>
+  error instanceof CallFailure && error.kind === 'sign-in'
+
 /** The keys of the v2 API. */
 export class V2Keys {
   readonly #options: V2KeysOptions
   /** Kept in memory only, so that it does not outlive the page. */
   #authorization: string | undefined
+  /** Whether the last rejection asked for a v3 user. The console's own login then applies. */
+  #usesToken = false
 
   constructor(options: V2KeysOptions) {
     this.#options = options
@@ -75,7 +82,9 @@ export class V2Keys {
     try {
       return await this.#send(request, signal)
     } catch (error) {
-      if (!(error instanceof CallFailure) || error.kind !== 'sign-in') throw error
+      if (!needsSignIn(error)) throw error
+      this.#usesToken = error.message.includes(V3_ROOT_NEEDED)
+      if (this.#usesToken) return this.#requestAsV3User(request, signal)
       let node: V2Node | undefined
       const isDone = await this.#options.signIn(async (name, password) => {
         const before = this.#authorization
@@ -85,7 +94,7 @@ export class V2Keys {
         } catch (failure) {
           // Discard credentials that failed authentication. After other errors they are still
           // useful.
-          if (failure instanceof CallFailure && failure.kind === 'sign-in') {
+          if (needsSignIn(failure)) {
             this.#authorization = before
           }
           throw failure
@@ -97,8 +106,17 @@ export class V2Keys {
     }
   }
 
+  async #requestAsV3User(request: V2Request, signal?: AbortSignal): Promise<V2Node> {
+    // Prompts for a sign-in if there is no valid token.
+    await this.#options.calls.call('cluster/member/list', { linearizable: false }, signal)
+    return this.#send(request, signal).catch((error: unknown) => {
+      throw needsSignIn(error) ? new CallFailure('denied', NEEDS_ROOT) : error
+    })
+  }
+
   async #send({ method, path, query, body }: V2Request, signal?: AbortSignal): Promise<V2Node> {
     const encodedPath = path.split('/').map(encodeURIComponent).join('/')
+    const credentials = this.#usesToken ? this.#options.calls.token : this.#authorization
     const { status, text } = await this.#options.calls.page(
       `v2/keys/${encodedPath}?${new URLSearchParams(query)}`,
       signal,
@@ -106,7 +124,7 @@ export class V2Keys {
         method,
         ...(body !== undefined && { body: formOf(body) }),
         headers: {
-          ...(this.#authorization !== undefined && { [CREDENTIALS_HEADER]: this.#authorization }),
+          [CREDENTIALS_HEADER]: credentials ?? '',
           ...(body !== undefined && { 'Content-Type': 'application/x-www-form-urlencoded' }),
         },
       },
@@ -135,6 +153,6 @@ function nodeOf(status: number, text: string): V2Node {
   if (node !== undefined) return node
   const plain = message ?? (text.trim().slice(0, 300) || `HTTP ${status}`)
   const reason = MESSAGES[errorCode] ?? (cause === '' ? plain : `${plain}: ${cause}`)
-  const needsUser = status === 401 || errorCode === NEEDS_USER || message === NO_USER
+  const needsUser = status === 401 || errorCode === NEEDS_USER || plain.startsWith(NO_USER)
   throw new CallFailure(needsUser ? 'sign-in' : 'refused', reason)
 }

@@ -21,6 +21,8 @@ import { type CountedEndpoint, ServiceMetrics } from './service-metrics.js'
 
 interface DiscoveryServiceOptions {
   readonly upstream: KeysUpstream
+  /** `name:password` for the cluster. They replace the credentials of a client. */
+  readonly credentials?: string | undefined
   /** Prefix of token URLs; undefined means the address at which the request arrived. */
   readonly urlPrefix: string | undefined
   /** Returns 32 unguessable hex digits. */
@@ -84,10 +86,13 @@ function parseSize(text: string | undefined): number | string {
 
 class DiscoveryService {
   readonly #options: DiscoveryServiceOptions
+  readonly #authorization: Readonly<Record<string, string>>
   #inFlight = 0
 
   constructor(options: DiscoveryServiceOptions) {
     this.#options = options
+    const encoded = Buffer.from(options.credentials ?? '').toString('base64')
+    this.#authorization = encoded === '' ? {} : { authorization: `Basic ${encoded}` }
   }
 
   /** Creates a token for a cluster of `size` members; undefined if the upstream request fails. */
@@ -97,11 +102,13 @@ class DiscoveryService {
     const body = Buffer.from(`value=${size}`)
     const path = `${REGISTRY}/${token}/_config/size?prevExist=false`
     try {
-      const answer = await upstream.ask({ method: 'PUT', path, headers: FORM, body })
+      const headers = { ...FORM, ...this.#authorization }
+      const answer = await upstream.ask({ method: 'PUT', path, headers, body })
       if (answer.status === 201) return token
       log.warn('the backing cluster rejected a new discovery token', {
         status: answer.status,
         answer: answer.body,
+        ...(answer.status === 401 && { hint: 'set --etcd-user and --etcd-password-file' }),
       })
     } catch (error) {
       const text = isError(error) ? error.message : String(error)
@@ -134,7 +141,7 @@ class DiscoveryService {
       token === undefined
         ? undefined
         : await this.#options.upstream
-            .ask({ method: 'DELETE', path, headers: {}, body: undefined })
+            .ask({ method: 'DELETE', path, headers: this.#authorization, body: undefined })
             .catch(() => undefined)
     if (deleted?.status !== 200)
       return sendError(reply, 503, 'the backing cluster does not accept writes')
@@ -159,7 +166,7 @@ class DiscoveryService {
         {
           method: request.method,
           path: key.path,
-          headers: withoutHeaders(request.headers, REQUEST_HEADERS),
+          headers: { ...withoutHeaders(request.headers, REQUEST_HEADERS), ...this.#authorization },
           body: Buffer.isBuffer(request.body) ? request.body : undefined,
         },
         client.signal,

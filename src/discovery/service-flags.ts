@@ -16,6 +16,9 @@ export interface ServiceFlags {
   readonly caFile: string
   readonly clientCertFile: string
   readonly clientKeyFile: string
+  /** The user for that cluster, and the file with its password; '' = none. */
+  readonly user: string
+  readonly passwordFile: string
   /** Certificate and key of the service itself; '' = plain HTTP. */
   readonly certFile: string
   readonly keyFile: string
@@ -56,6 +59,8 @@ export const discoveryCommand: Command<true> = {
         textFlag('etcd-cacert', 'CA bundle to verify the --etcd cluster'),
         textFlag('etcd-cert', 'client certificate for the --etcd cluster'),
         textFlag('etcd-key', 'private key of --etcd-cert'),
+        textFlag('etcd-user', 'user `name` for the --etcd cluster'),
+        textFlag('etcd-password-file', '`file` with the password of --etcd-user'),
         textFlag('cert-file', 'certificate of this service; enables HTTPS'),
         textFlag('key-file', 'private key of --cert-file'),
         textFlag('data-dir', 'data directory of the embedded member', 'discovery.etcd'),
@@ -84,6 +89,7 @@ function parseAddress(text: string): string {
 function checkPairs(values: FlagValues): void {
   for (const [cert, key] of [
     ['etcd-cert', 'etcd-key'],
+    ['etcd-user', 'etcd-password-file'],
     ['cert-file', 'key-file'],
   ] as const) {
     if ((values.text(cert) === '') !== (values.text(key) === '')) {
@@ -95,6 +101,7 @@ function checkPairs(values: FlagValues): void {
 function flagsOf(values: FlagValues): ServiceFlags {
   checkPairs(values)
   const members = values.text('etcd')
+  if (members === '' && values.text('etcd-user') !== '') throw new Error('--etcd-user needs --etcd')
   return {
     address: parseAddress(values.text('addr')),
     urlPrefix: values.text('host') || undefined,
@@ -102,6 +109,8 @@ function flagsOf(values: FlagValues): ServiceFlags {
     caFile: values.text('etcd-cacert'),
     clientCertFile: values.text('etcd-cert'),
     clientKeyFile: values.text('etcd-key'),
+    user: values.text('etcd-user'),
+    passwordFile: values.text('etcd-password-file'),
     certFile: values.text('cert-file'),
     keyFile: values.text('key-file'),
     dataDir: values.text('data-dir'),

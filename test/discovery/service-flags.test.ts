@@ -10,6 +10,8 @@ test('by default, it runs an embedded member and listens on loopback', () => {
       address: '127.0.0.1:8087',
       urlPrefix: undefined,
       members: [],
+      user: '',
+      passwordFile: '',
       caFile: '',
       clientCertFile: '',
       clientKeyFile: '',

@@ -24,6 +24,11 @@ const REMOVED: readonly Readonly<{ page: string; name: RegExp; reason: string }>
     name: /^ DELETION_TOO_LARGE$/,
     reason: 'no release since 1.1.0 sends this error',
   },
+  {
+    page: 'docs/reference/metrics.md',
+    name: /etcd_server_v2_unprotected/,
+    reason: 'v3 authentication protects the v2 API',
+  },
 ]
 
 const COMMANDS_AND_FLAGS =

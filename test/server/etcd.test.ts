@@ -98,23 +98,6 @@ test('logs and metrics go to the logger and registry that the program provides',
 })
 
 test.each([
-  { enableV2: true, warnings: 1 },
-  { enableV2: false, warnings: 0 },
-])('enabling v3 auth warns that v2 keys remain unprotected: %o', async ({ enableV2, warnings }) => {
-  const warned: string[] = []
-  const quiet = () => undefined
-  const warn = (message: string) => void warned.push(message)
-  const log = { isDebugEnabled: false, debug: quiet, info: quiet, warn, error: quiet }
-  const etcd = await start('first', { enableV2, log })
-  const { rpc } = etcd.client()
-  await rpc.call(METHODS.userAdd, { name: 'root', options: { noPassword: true } })
-  await rpc.call(METHODS.userGrantRole, { user: 'root', role: 'root' })
-  await rpc.call(METHODS.authEnable, {})
-  await etcd.stop()
-  expect(warned.filter((message) => message.includes('not protect v2'))).toHaveLength(warnings)
-})
-
-test.each([
   [{ heartbeatInterval: 5000 }, '--election-timeout'],
   [{ listenClientUrls: ['127.0.0.1:0'] }, 'listen-client-urls'],
   [{ initialCluster: ['other=http://127.0.0.1:1'] }, 'first'],

@@ -43,7 +43,7 @@ The member also serves the standard \`process_*\` and \`nodejs_*\` metrics of No
 
 | Metric | Subject |
 |---|---|
-| \`etcd_server_authentications_total\`, \`etcd_server_authentications_delayed_total\`, \`etcd_server_audit_lines_lost_total\`, \`etcd_server_v2_unprotected\` | [Authentication and the audit log](../operate/authentication.md) |
+| \`etcd_server_authentications_total\`, \`etcd_server_authentications_delayed_total\`, \`etcd_server_audit_lines_lost_total\` | [Authentication and the audit log](../operate/authentication.md) |
 | \`etcd_server_backups_total\`, \`etcd_server_backup_*\` | [Automatic backups and the WAL archive](../operate/backup-restore.md) |
 | \`etcd_server_memory_*\` | [Memory pressure and the memory budget](limits.md#memory) |
 | \`etcd_network_peer_history_mismatch_timestamp_seconds\` | [Cluster history mismatch](../operate/membership.md#cluster-history-mismatch) |

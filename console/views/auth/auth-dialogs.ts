@@ -70,8 +70,7 @@ export function authDialogs({ page, state, onDone }: AuthDialogsOptions) {
           h(
             'p',
             {},
-            'This does not protect the v2 API, which --enable-v2=false disables ',
-            '(with --config-file: enable-v2: false).',
+            'Clients of the v2 API will need a user with the root role, unless v2 authentication is enabled.',
           ),
         ],
         fields: [{ ...PASSWORD, label: 'Password for the root user', isOptional: hasRoot, hint }],

@@ -88,9 +88,6 @@ export const FAMILIES = {
     'Fraction of the last 30 seconds in which the main thread was busy. 0 right after a start.',
   ),
   etcd_server_audit_lines_lost_total: counter('Audit log lines that could not be written.'),
-  etcd_server_v2_unprotected: gauge(
-    '1 if v3 authentication is enabled, but v2 keys can be written without a user.',
-  ),
   etcd_server_trace_spans_total: counter(
     'Spans that were exported, or dropped because the trace collector was unreachable or slow.',
     ['outcome'],

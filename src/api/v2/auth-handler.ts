@@ -3,7 +3,7 @@ import type { IncomingMessage, ServerResponse } from 'node:http'
 import { failureText } from '../../base/failure-text.js'
 import { quoteGo } from '../../base/format/go-json.js'
 import { exhaustive } from '../../base/invariant.js'
-import { createV2AuthError, type V2AuthErrorCode } from '../../base/v2/auth-errors.js'
+import { createV2AuthError, type V2AuthErrorCode, v2AuthErrors } from '../../base/v2/auth-errors.js'
 import { parseRoleRequest, parseUserRequest } from '../../core/auth/v2-json.js'
 import { encodeRole, isEmptyPermissions, type V2Role } from '../../core/auth/v2-role.js'
 import { encodeUser, type V2User } from '../../core/auth/v2-user.js'
@@ -54,17 +54,15 @@ function sendAuthError(response: ServerResponse, headers: HeaderList, code: V2Au
   sendMessageResponse(response, httpStatus, headers, message)
 }
 
-/** Responds that the caller is not an administrator, or that this cannot be checked now. */
+/** Responds that the caller lacks the permission, or that this cannot be checked now. */
 export function sendNotAuthorized(
   response: ServerResponse,
   baseHeaders: HeaderList,
   verdict: Exclude<Verdict, 'allowed'>,
+  message: string = v2AuthErrors.INSUFFICIENT_CREDENTIALS.message,
 ): void {
-  sendAuthError(
-    response,
-    baseHeaders,
-    verdict === 'denied' ? 'INSUFFICIENT_CREDENTIALS' : 'INTERNAL',
-  )
+  if (verdict === 'denied') sendMessageResponse(response, 401, baseHeaders, message)
+  else sendAuthError(response, baseHeaders, 'INTERNAL')
 }
 
 export class AuthHandler {

@@ -36,11 +36,9 @@ function nodeValue(event: V2Event): string {
 
 export class AuthTree {
   readonly #source: V2Source
-  readonly #send: V2Source['propose']
   #isPrepared = false
 
-  constructor(source: V2Source, propose: V2Source['propose']) {
-    this.#send = propose
+  constructor(source: V2Source) {
     this.#source = source
   }
 
@@ -173,7 +171,7 @@ export class AuthTree {
           reject(new AuthFailure({ kind: 'store', error: outcome.result.error }))
         } else reject(AuthFailure.internal('received response with no Event/Watcher'))
       }
-      this.#send(V2Request.create(operation), done, client)
+      this.#source.propose(V2Request.create(operation), done, client)
     })
   }
 }

@@ -64,7 +64,7 @@ export class MembersHandler {
       sendMethodNotAllowed(response, baseHeaders, ALLOWED.join(','))
       return
     }
-    // v2 users cannot authorize this: until v2 authentication is enabled, anyone can create them.
+    // v2 users cannot authorize this: anyone may have created them before v3 authentication.
     if (method !== 'GET' && this.#source.isV3AuthEnabled()) {
       sendMessageResponse(response, 403, baseHeaders, USE_V3)
       return

@@ -61,3 +61,13 @@ export function createV2AuthError(code: V2AuthErrorCode, ...names: readonly stri
   const rest = [...names]
   return { code, httpStatus, message: message.replaceAll('%s', () => rest.shift() ?? '') }
 }
+
+/** Follows etcd's "Insufficient credentials" while only v3 authentication is enabled. */
+export const V3_ROOT_NEEDED =
+  'v3 authentication is enabled, so the v2 API needs the name and password of a v3 user with the ' +
+  'root role, by HTTP Basic authentication'
+
+/** Follows it for an anonymous caller while the guest role has never had a permission. */
+export const GUEST_IS_EMPTY =
+  'the role guest has no permissions; send the name and password of a v2 user, or grant ' +
+  'permissions to guest'

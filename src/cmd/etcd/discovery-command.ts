@@ -9,6 +9,7 @@ import { createDiscoveryService } from '../../discovery/discovery-service.js'
 import { KeysUpstream } from '../../discovery/keys-upstream.js'
 import { parseServiceFlags, type ServiceFlags } from '../../discovery/service-flags.js'
 import { parseDialUrl } from '../../net/peer/http/dial-url.js'
+import { readPasswordFile } from '../../platform/fs/text-file.js'
 import { createLog, type ProcessLog } from '../../platform/log/log.js'
 import { readPemForOpenssl } from '../../platform/tls/pem-files.js'
 import { EtcdServer } from '../../server/etcd-server.js'
@@ -65,6 +66,8 @@ async function serve(flags: ServiceFlags, log: ProcessLog): Promise<void> {
   const [cert, key] = [given(flags.certFile), given(flags.keyFile)]
   const app = createDiscoveryService({
     upstream,
+    credentials:
+      flags.user === '' ? undefined : `${flags.user}:${readPasswordFile(flags.passwordFile)}`,
     urlPrefix: flags.urlPrefix,
     createToken: () => randomBytes(TOKEN_BYTES).toString('hex'),
     log,

@@ -32,8 +32,8 @@ export const NO_PERMISSIONS: V2Permissions = { read: null, write: null }
 const ALL_KEYS: V2Permissions = { read: ['/*'], write: ['/*'] }
 
 export const ROOT_ROLE: V2Role = { role: ROOT_ROLE_NAME, permissions: ALL_KEYS }
-/** Guests may do everything, unless their role was defined before authentication was enabled. */
-export const DEFAULT_GUEST_ROLE: V2Role = { role: GUEST_ROLE_NAME, permissions: ALL_KEYS }
+/** Enabling authentication creates this role unless it exists. etcd's has all permissions. */
+export const DEFAULT_GUEST_ROLE: V2Role = { role: GUEST_ROLE_NAME, permissions: NO_PERMISSIONS }
 
 /** Whether there are no patterns at all. */
 export function isEmptyPermissions(permissions: V2Permissions | undefined): boolean {
@@ -120,6 +120,18 @@ export function updateRole(role: V2Role, change: V2Role): RoleOutcome {
     return { kind: 'refused', refusal: createV2AuthError('ROLE_NOT_UPDATED') }
   }
   return { kind: 'role', role: updated }
+}
+
+/**
+ * Whether `change` only revokes permissions that the guest role lacks. It then succeeds, because
+ * scripts that were written for etcd revoke those of a new guest role.
+ */
+export function revokesNothingFromGuest({ role, permissions }: V2Role, change: V2Role): boolean {
+  if (role !== GUEST_ROLE_NAME || !isEmptyPermissions(change.grant)) return false
+  return (['read', 'write'] as const).every((kind) => {
+    const held = new Set(permissions[kind])
+    return !change.revoke?.[kind]?.some((pattern) => held.has(pattern))
+  })
 }
 
 /** An access to a key. */

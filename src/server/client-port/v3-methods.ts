@@ -1,8 +1,7 @@
 /** Assembles the v3 API methods, with access control, capture and auditing. */
-import type { Metrics } from '../../api/ops/metrics.js'
 import { auditedMethods } from '../../api/v3/audit/audited-methods.js'
 import { accessByIdentity } from '../../api/v3/auth/identity.js'
-import { LoginThrottle } from '../../api/v3/auth/login-throttle.js'
+import type { LoginThrottle } from '../../api/v3/auth/login-throttle.js'
 import { captureMethod } from '../../api/v3/capture/capture-service.js'
 import { CaptureTap } from '../../api/v3/capture/capture-tap.js'
 import type { ClientVersionCounts } from '../../api/v3/client-version-counts.js'
@@ -32,12 +31,12 @@ interface V3Parts {
   readonly guard: LeaderGuard
   readonly tokens: TokenProvider
   readonly passwords: Passwords
+  readonly logins: LoginThrottle
   readonly clientRequests: ClientVersionCounts
   readonly answers: ResponseMemoryBudget
   readonly memoryBudget: MemoryBudget
   readonly health: HealthService
   readonly log: Log
-  readonly metrics: Metrics
   readonly overview: OverviewSource
   readonly clock: Clock
   /** Undefined if auditing is disabled. */
@@ -48,21 +47,8 @@ interface V3Parts {
 }
 
 export function v3Methods(parts: V3Parts): readonly RpcMethod[] {
-  const { config, member, guard, tokens, health, log, metrics, clock } = parts
+  const { config, member, guard, tokens, logins, health, log, clock } = parts
   const nowMs = (): number => clock.monotonicMs()
-  const logins = new LoginThrottle(config.authFailureDelayMs, nowMs, (user, address) =>
-    log.warn('invalid authentication was requested', {
-      user,
-      error: 'auth: authentication failed, invalid user ID or password',
-      'remote-addr': address,
-    }),
-  )
-  metrics.onScrape(() => {
-    const { delayed, ...outcomes } = logins.counts
-    metrics.set('etcd_server_authentications_delayed_total', delayed)
-    for (const [outcome, count] of Object.entries(outcomes))
-      metrics.set('etcd_server_authentications_total', count, { outcome })
-  })
   const hasCertificateNames = config.clientTls.certAuth
   const onDefragment = reportGrpcHealth({ member, health, log })
   const context: ServiceContext = {

@@ -11,7 +11,7 @@ import { createV2Error } from '../../../src/base/v2/errors.js'
 import { parseBasicAuth } from '../../../src/net/http1/request/basic-auth.js'
 import type { Requester } from '../../../src/net/http1/response/reply.js'
 import type { CheckOutcome, HashOutcome, Passwords } from '../../../src/ports/passwords.js'
-import { createLocalServer, type LocalServer } from './local-server.js'
+import { createLocalServer, type LocalServer, ONLY_ROOT } from './local-server.js'
 import { createStore } from './local-source.js'
 import { MemoryLog } from './memory-log.js'
 import { QuickPasswords } from './quick-passwords.js'
@@ -214,7 +214,6 @@ describe('enforcement', () => {
 
   test('authenticates requests on the fast path too', async () => {
     await enable()
-    await put('/roles/guest', { role: 'guest', revoke: { kv: { read: ['/*'] } } }, 'root:pr')
     await new Promise<void>((resolve) => server.sockets.listen(0, '127.0.0.1', resolve))
     const { port } = server.sockets.address() as AddressInfo
     const heads = [
@@ -267,7 +266,6 @@ describe('enforcement', () => {
   test('logs each rejected user with the reason', async () => {
     await enable()
     await put('/users/u', { user: 'u', password: 'p' }, 'root:pr')
-    await put('/roles/guest', { role: 'guest', revoke: { kv: { read: ['/*'] } } }, 'root:pr')
     server.log.lines.length = 0
     await ask('GET', '/v2/keys/a', { who: 'root:x' })
     await ask('GET', '/v2/keys/a', { who: 'u:p' })
@@ -290,9 +288,60 @@ describe('enforcement', () => {
   })
 })
 
+describe('the guest role', () => {
+  const change = (kind: 'grant' | 'revoke', kv: object) =>
+    put('/roles/guest', { role: 'guest', [kind]: { kv } }, 'root:pr')
+
+  test('is created empty, and the rejection names the remedy', async () => {
+    await enable()
+    for (const method of ['GET', 'PUT'] as const) {
+      const { status, body } = await ask(method, '/v2/keys/a')
+      expect([status, body]).toEqual([401, expect.stringContaining('grant permissions to guest')])
+    }
+    await change('grant', { write: ['/a'] })
+    expect((await ask('PUT', '/v2/keys/a')).status).toBe(201)
+    expect((await ask('GET', '/v2/keys/a')).body).toContain('"cause":"Insufficient credentials"')
+  })
+
+  test('can lose a permission that it lacks, unlike other roles', async () => {
+    await enable()
+    const all = { read: ['/*'], write: ['/*'] }
+    for (const _ of [1, 2]) expect((await change('revoke', all)).status).toBe(200)
+    await change('grant', { read: ['/*'] })
+    await change('revoke', all)
+    expect((await ask('GET', '/v2/keys/')).status).toBe(401)
+    await put('/roles/r', { role: 'r', permissions: { kv: { read: [], write: [] } } }, 'root:pr')
+    expect((await put('/roles/r', { role: 'r', revoke: { kv: all } }, 'root:pr')).status).toBe(400)
+  })
+
+  test('keeps its stored permissions, also under v3 authentication', async () => {
+    await put('/roles/guest', {
+      role: 'guest',
+      permissions: { kv: { read: ['/*'], write: ['/*'] } },
+    })
+    await enable()
+    server.source.hasV3Auth = true
+    expect((await ask('PUT', '/v2/keys/a')).status).toBe(201)
+    expect((await ask('GET', '/v2/members')).status).toBe(200)
+  })
+})
+
+test('with both kinds of authentication, only v2 users count', async () => {
+  await enable()
+  await put('/users/u', { user: 'u', password: 'p' }, 'root:pr')
+  server.source.hasV3Auth = true
+  for (const path of ['/v2/keys/', '/v2/members', '/v2/stats/self', '/v2/auth/users']) {
+    const status = async (who?: string) => (await ask('GET', path, who ? { who } : {})).status
+    const statuses = [await status(), await status('root:v3'), await status('root:pr')]
+    expect(statuses, path).toEqual([401, 401, 200])
+  }
+  expect((await ask('GET', '/v2/members', { who: 'u:p' })).status).toBe(200)
+})
+
 describe('while the password queue is full', () => {
   test('a request with credentials fails with 500, and guests are served', async () => {
     await enable()
+    await put('/roles/guest', { role: 'guest', grant: { kv: { read: ['/*'] } } }, 'root:pr')
     server.passwords.isBusy = true
     const who = 'root:pr'
     expect(await ask('GET', '/v2/keys/', { who })).toMatchObject({
@@ -320,7 +369,7 @@ describe('access checks', () => {
     const { passwords = new QuickPasswords(), names } = options
     const store = new AuthStore({ source, passwords, log })
     const certificateNames = names === undefined ? undefined : () => names
-    const access = new Access({ store, log, certificateNames })
+    const access = new Access({ source, v3: ONLY_ROOT, store, log, certificateNames })
     const socket = new PassThrough()
     return { access, log, from: (authorization) => ({ authorization, socket }) }
   }
@@ -334,7 +383,6 @@ describe('access checks', () => {
   test('with --client-cert-auth, use the first name in the certificate chain that is a user', async () => {
     await enable()
     const who = 'root:pr'
-    await put('/roles/guest', { role: 'guest', revoke: { kv: { read: ['/*'] } } }, who)
     await put('/roles/r', { role: 'r', permissions: { kv: { read: ['/a'] } } }, who)
     await put('/users/u', { user: 'u', password: 'p', roles: ['r'] }, who)
     const may = async (
@@ -361,6 +409,7 @@ describe('access checks', () => {
 
   test('distinguish a failed password check from a wrong password, and log the reason', async () => {
     await enable()
+    await put('/roles/guest', { role: 'guest', grant: { kv: { read: ['/*'] } } }, 'root:pr')
     const failing = (check: CheckOutcome, hash: HashOutcome): Passwords => ({
       hash: (_password, done) => done(hash),
       check: (_hash, _password, done) => done(check),

@@ -17,6 +17,13 @@ import { LocalSource } from './local-source.js'
 import { MemoryLog } from './memory-log.js'
 import { QuickPasswords } from './quick-passwords.js'
 
+/** The v3 user `root` with the password `v3`. */
+export const ONLY_ROOT: V2HandlerOptions['v3'] = {
+  checkPassword: async (name, password) =>
+    name === 'root' && password === 'v3' ? 'allowed' : 'denied',
+  nameOfToken: () => undefined,
+}
+
 export interface LocalServer {
   /** Node's HTTP server, which a test can also call without a socket. */
   readonly app: {
@@ -39,13 +46,13 @@ export interface LocalServer {
  * called.
  */
 export async function createLocalServer(
-  options: Pick<V2HandlerOptions, 'anonymousBytesMax' | 'audit' | 'memoryBudget'> = {},
+  options: Pick<V2HandlerOptions, 'audit' | 'memoryBudget'> = {},
 ): Promise<LocalServer> {
   const access = new AccessControl({ corsOrigins: ['*'], hostWhitelist: [] })
   const source = new LocalSource()
   const log = new MemoryLog()
   const passwords = new QuickPasswords()
-  const handler = new V2Handler({ source, passwords, log, ...options })
+  const handler = new V2Handler({ source, passwords, log, v3: ONLY_ROOT, ...options })
   const listener: RequestListener = (request, response) => {
     const headers = access.admit(request, response)
     if (headers !== undefined && !handler.maybeHandle(request, response, headers))

@@ -66,6 +66,10 @@ export class LocalSource implements V2Source {
     return this.hasV3Auth
   }
 
+  v3AuthChanges(): number {
+    return this.hasV3Auth ? 1 : 0
+  }
+
   propose(operation: KeyOperation, done: (outcome: V2Outcome) => void): void {
     this.proposed.push(operation)
     if (this.failure !== undefined) {

@@ -67,14 +67,15 @@ describe('members', () => {
 
   test('v2 membership changes get 403 while v3 authentication is enabled', async () => {
     server.source.hasV3Auth = true
-    const added = await add('http://127.0.0.1:7001')
-    expect([added.statusCode, added.json().message]).toEqual([
-      403,
-      'While authentication of the v3 API is on, members are changed through that API',
-    ])
-    for (const method of ['PUT', 'DELETE'] as const)
-      expect((await server.app.inject({ method, url: '/v2/members/1' })).statusCode).toBe(403)
-    expect((await get('/v2/members')).json().members).toHaveLength(1)
+    const headers = { authorization: `Basic ${btoa('root:v3')}` }
+    for (const method of ['POST', 'PUT', 'DELETE'] as const) {
+      const refused = await server.app.inject({ method, url: '/v2/members/1', headers })
+      expect([refused.statusCode, refused.json().message]).toEqual([
+        403,
+        'While authentication of the v3 API is on, members are changed through that API',
+      ])
+    }
+    expect(server.source.list).toHaveLength(1)
   })
 
   test('the leader endpoints fail while there is no leader', async () => {

@@ -183,7 +183,7 @@ test.each([
   await client.put('/team/b', 'x'.repeat(600))
 })
 
-test('with authentication enabled, tenants are checked and the open v2 API is reported', async () => {
+test('with authentication enabled, tenants are checked', async () => {
   const { client, member, operator } = await started({ bcryptCost: 4 })
   await operator.ctl('tenant', 'add', 'team', '--prefix', '/team/', '--max-keys', '1')
   await client.put('/team/a', 'x')
@@ -194,11 +194,10 @@ test('with authentication enabled, tenants are checked and the open v2 API is re
   expect(await operator.ctl('auth', 'enable')).toMatchObject({
     code: 0,
     stdout: 'Authentication Enabled\n',
-    stderr: expect.stringMatching(/^Warning: .*--enable-v2=false.*enable-v2: false.*\n$/),
+    stderr: '',
   })
   const root = new Operator(['--endpoints', member.url, '--user', 'root:secret'])
   expect(await root.finding(/are rejected/)).toMatchObject({ about: 'tenant team' })
-  expect(await root.finding(/v2 API/)).toMatchObject({ severity: 'advice' })
   expect((await root.ctl('doctor')).stderr).toBe('')
 })
 

@@ -36,9 +36,9 @@ describe('the JSON of a role', () => {
     )
   })
 
-  test('the root role and the default guest role cover all keys', () => {
-    for (const { permissions } of [ROOT_ROLE, DEFAULT_GUEST_ROLE])
-      expect(permissions).toEqual(kv(['/*'], ['/*']))
+  test('the root role covers all keys, and the default guest role none', () => {
+    expect(ROOT_ROLE.permissions).toEqual(kv(['/*'], ['/*']))
+    expect(DEFAULT_GUEST_ROLE.permissions).toEqual({ read: null, write: null })
   })
 })
 

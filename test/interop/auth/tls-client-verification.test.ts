@@ -130,8 +130,8 @@ describeWith(['daemon', 'etcd-3.5'], 'TLS client verification', () => {
     const permissions = { kv: { read: ['/a*'], write: [] } }
     await put('/roles/reader', { role: 'reader', permissions })
     await put('/users/alice', { user: 'alice', password: 'a', roles: ['reader'] })
+    await put('/roles/guest', { role: 'guest', permissions: { kv: { read: [], write: [] } } })
     await put('/enable', {})
-    await put('/roles/guest', { role: 'guest', revoke: { kv: { read: ['/*'], write: ['/*'] } } })
     return (await knock(url, { ...how, path: '/v2/keys/b' })) === '401'
   }
 

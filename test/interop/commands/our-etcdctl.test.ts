@@ -16,7 +16,6 @@ const NEWEST = ETCDCTL_37
 
 /** Output that only our etcdctl has: extra help lines and error hints. */
 const ADDED = [
-  /^Warning: v3 authentication does not protect the v2 API.*\n/gm,
   /\n\nCommands that etcd's etcdctl does not have(?:\n {2}.*)+/g,
   /^(?:Authentication is enabled: pass|No member listens at|Add a unit| {6}--timestamps| {6}--context ).*\n/gm,
 ]

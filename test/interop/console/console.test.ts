@@ -390,7 +390,7 @@ describeWith(['daemon', 'chromium'], 'the console', () => {
     await press('Enable…')
     await page.getByLabel('Password for the root user').fill('secret')
     await page.getByRole('dialog').getByRole('button', { name: 'Enable' }).click()
-    await page.getByText('anyone can write v2 keys').waitFor()
+    await page.getByRole('button', { name: 'Disable…' }).waitFor()
     await press('Sign out')
     await page.getByLabel('User', { exact: true }).fill('app')
     await press('Sign in')

@@ -63,6 +63,9 @@ const SESSION: readonly Line[] = [
   'user list',
   'set /a/x 1',
   'set /b 1',
+  // etcd would create this guest role by itself, and ours an empty one.
+  'role add guest',
+  'role grant guest --path /* --readwrite',
   'auth enable',
   'auth enable',
   'get /a/x',
@@ -198,6 +201,8 @@ describeWith(['daemon', 'etcd', 'etcdctl'], 'users and roles of the v2 API', () 
       expect(await said(first, 'role grant reader --path /a --read')).toBe('Role reader updated')
       expect(await said(ours, 'user grant u --roles reader')).toBe('User u updated')
       expect(await said(ours, 'set /a 1')).toBe('1')
+      await said(ours, 'role add guest')
+      await said(ours, 'role grant guest --path /* --readwrite')
       expect(await said(ours, 'auth enable')).toBe('Authentication Enabled')
       await allSay('user list', 'Insufficient credentials')
       // etcd's password hashes work on our member, and ours on etcd.

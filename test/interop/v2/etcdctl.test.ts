@@ -170,6 +170,8 @@ const OF_CLIENTS: readonly Command[] = [
     ...['role revoke r --path /x --write', 'role revoke r --path /z --write --read', 'role get r'],
     ...['user grant a --roles r --roles root', 'user get a', 'user revoke a --roles root'],
     ...['user revoke a --roles root', 'user get a', 'auth enable', 'auth enable x', 'auth disable'],
+    // etcd would create this guest role by itself, and ours an empty one.
+    ...['role add guest', 'role grant guest --path /* --rw'],
     ...['user add root:pw', 'auth enable', 'get /k', 'set /k v', '--username root:pw set /k v'],
     ...['--username root:no set /k v', '-u a:b get /x', '-u a:b set /k v', '-u a:b user list'],
     ...[

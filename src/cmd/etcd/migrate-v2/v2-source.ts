@@ -102,7 +102,10 @@ export class V2Source {
 }
 
 const refusalOf = ({ status, body }: V2Reply): Error =>
-  new Error(`the source answered ${status}: ${body.slice(0, TEXT_MAX).trim()}`)
+  new Error(
+    `the source answered ${status}: ${body.slice(0, TEXT_MAX).trim()}` +
+      (status === 401 ? '; pass the credentials with --from-user' : ''),
+  )
 
 /**
  * etcd writes this escape for each invalid UTF-8 byte, and a real U+FFFD unescaped. The escape is

@@ -13,6 +13,7 @@ import {
   type V2Permissions,
 } from '../../../client/v2/admin.js'
 import type { ClusterClient } from '../../../client/v2/cluster-client.js'
+import { GUEST_ROLE_NAME } from '../../../core/auth/v2-role.js'
 import { cleanMuxPath } from '../../../net/http1/request/go-path.js'
 import { askPassword } from '../session/password.js'
 import { orFail, usageFailure, type V2Command, type V2Session } from './command.js'
@@ -105,7 +106,8 @@ const changePermissions = (isGrant: boolean) => async (session: V2Session) => {
     const before = await getRole(client, role)
     const change = isGrant ? { role, grant: permissions } : { role, revoke: permissions }
     const after = await putRole(client, change)
-    const isSame = JSON.stringify(before) === JSON.stringify(after)
+    // Scripts revoke the permissions that etcd gives to a new guest role, and expect etcd's output.
+    const isSame = role !== GUEST_ROLE_NAME && JSON.stringify(before) === JSON.stringify(after)
     const unchanged = `Role unchanged; already ${isGrant ? 'granted' : 'revoked'}`
     return `${isSame ? unchanged : ''}Role ${role} updated\n`
   })

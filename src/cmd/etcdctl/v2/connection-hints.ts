@@ -10,6 +10,10 @@ const HINTS: readonly (readonly [part: RegExp, hint: string])[] = [
     "The server's certificate is signed by an unknown CA: pass --ca-file=FILE.",
   ],
   [
+    /^unexpected status code 401|the v2 API needs the name and password/,
+    'Authentication is enabled: pass --username=NAME:PASSWORD.',
+  ],
+  [
     /^client: response is invalid json|^unexpected status code 404/,
     'etcd 3.4 and 3.5 serve the v2 API only with --enable-v2, and later versions not at all. ' +
       '`ETCDCTL_API=3 etcdctl help` shows the commands of the v3 API.',

@@ -203,8 +203,12 @@ const READER = 'reader:p:r'
 const WRITER = 'writer:pw'
 const ROOT = 'root:pr'
 
+/** The guest role that etcd creates when auth is enabled. Ours would be empty. */
+const FULL_GUEST = put('/roles/guest', role('guest', { permissions: kv(['/*'], ['/*']) }))
+
 /** With auth enabled: key permissions. */
 const enforced: readonly Step[] = [
+  FULL_GUEST,
   put('/enable'),
   put('/enable'),
   put('/enable', undefined, ROOT),
@@ -358,6 +362,7 @@ const others: readonly Step[] = [
   key('GET', '/one'),
   key('GET', '/one', 'root:wrong'),
   get('/users'),
+  FULL_GUEST,
   put('/enable'),
   get('/roles/guest', 'root:other'),
   remove('/enable', 'root:other'),

@@ -101,9 +101,8 @@ export async function enableV2Auth(member: MemberProcess): Promise<void> {
   await put('roles/reader', { role: 'reader', permissions: kv(['/dir/*'], []) })
   await put('roles/writer', { role: 'writer', permissions: kv(['/many/*'], ['/many/*']) })
   await put('users/alice', { user: 'alice', grant: ['reader', 'writer'] })
+  await put('roles/guest', { role: 'guest', permissions: kv(['/*'], ['/open/*']) })
   await put('enable', {})
-  const guest = { role: 'guest', revoke: kv([], ['/*']), grant: kv([], ['/open/*']) }
-  await put('roles/guest', guest, ROOT_USER)
 }
 
 /** Responses by request. */
