@@ -338,6 +338,17 @@ test('with both kinds of authentication, only v2 users count', async () => {
   expect((await ask('GET', '/v2/members', { who: 'u:p' })).status).toBe(200)
 })
 
+test('a quorum read on a lagging member is checked again after it has caught up', async () => {
+  const { source } = server
+  source.linearize = (done) => {
+    source.hasV3Auth = true
+    done(undefined)
+  }
+  expect((await ask('GET', '/v2/keys/?quorum=true')).status).toBe(401)
+  source.hasV3Auth = false
+  expect((await ask('GET', '/v2/keys/?quorum=true', { who: 'root:v3' })).status).toBe(200)
+})
+
 describe('while the password queue is full', () => {
   test('a request with credentials fails with 500, and guests are served', async () => {
     await enable()
