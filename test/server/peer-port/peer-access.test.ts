@@ -136,6 +136,7 @@ test('the peer port serves neither gRPC, nor the overview past client mTLS, nor 
   const statuses = await Promise.all(parts.map((part) => statusOf(`/members/overview/${part}`)))
   expect(statuses).toEqual([404, 404, 404, 403])
   expect(await statusOf('/members')).toBe(200)
+  expect(await statusOf('/members', { headers: { 'Sec-Fetch-Site': 'none' } })).toBe(403)
   for (const Origin of [peerUrl, 'null', '']) {
     expect(await statusOf('/members', { headers: { Origin } })).toBe(403)
     expect(await statusOf('/raft', { method: 'POST', headers: { Origin } })).toBe(403)
