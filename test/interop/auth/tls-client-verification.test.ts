@@ -20,6 +20,8 @@ const INTENDED: readonly RegExp[] = [
   /: cipher ECDHE-ECDSA-AES(128|256)-SHA: etcd 200, here refused$/,
   // Browsers send the address like this when the port is 80.
   /^plain, client: host \[::1\]: etcd 421, here 200$/,
+  // The peer port serves no client API, as in etcd 3.6.
+  /^plain, peer: gRPC: etcd grpc 0, here refused$/,
   // A client whose certificate has no common name is a guest.
   /certificate no common name, .*: etcd refused, here 401$/,
 ]
