@@ -116,13 +116,17 @@ export class MemberClient {
     return result
   }
 
-  /** Calls a server-streaming method, until the stream ends or `signal` aborts. */
+  /**
+   * Calls a server-streaming method, until the stream ends or `signal` aborts. `credentials` replace
+   * the token.
+   */
   async *stream<Result>(
     path: string,
     body: Json,
     signal: AbortSignal,
+    credentials?: string,
   ): AsyncGenerator<Result, void, void> {
-    const response = await this.#authorized(path, body, signal, true)
+    const response = await this.#authorized(path, body, signal, true, credentials)
     let rest = ''
     for await (const text of textsOf(response, signal)) {
       const lines = (rest + text).split('\n')
@@ -161,6 +165,7 @@ export class MemberClient {
     body: Json,
     signal: AbortSignal | undefined,
     isStream = false,
+    credentials?: string,
   ): Promise<Response> {
     for (;;) {
       const token = this.#login?.token
@@ -168,12 +173,12 @@ export class MemberClient {
         method: 'POST',
         body: JSON.stringify(body),
         signal: isStream ? (signal ?? null) : withTimeout(signal),
-        headers: { [CREDENTIALS_HEADER]: token ?? '' },
+        headers: { [CREDENTIALS_HEADER]: credentials ?? token ?? '' },
       })
       if (response.ok) return response
       const failure = failureOf(response.status, await response.text())
       if (failure.kind === 'late' && !NEED_NO_QUORUM.has(path)) throw await this.#explained(failure)
-      if (failure.kind !== 'sign-in') throw failure
+      if (failure.kind !== 'sign-in' || credentials !== undefined) throw failure
       // Another call may have signed in meanwhile.
       if (token !== this.#login?.token) continue
       if (this.#isDeclined || !(await this.signIn())) throw failure

@@ -3,14 +3,16 @@ import type { LogIndex, Revision } from '../base/ids.js'
 import { invariant } from '../base/invariant.js'
 import type { BackupConfig } from '../config/server-config.js'
 import type { Membership } from '../core/membership/membership.js'
+import type { FrozenStore } from '../core/v2store/frozen-store.js'
+import type { V2Store } from '../core/v2store/store.js'
 import type { BackupProblem } from '../diagnosis/backup-problems.js'
 import type { CapturedSnapshot } from '../member/snapshot/snapshotter.js'
 import { failureWithOwner } from '../platform/fs/owner-hint.js'
+import type { DatabaseFile } from '../ports/key-value-engine.js'
 import type { Log } from '../ports/log.js'
 import type { Backend } from '../store/backend/backend.js'
 import type { BackendSnapshots } from '../store/backend/backend-snapshots.js'
 import { promised } from '../store/backend/promised.js'
-import type { StoreSnapshot } from '../store/backend/snapshot-stream.js'
 import { type LargeSnapshot, snapshotFileParts } from '../store/snapshot/snapshot-file.js'
 import type { BackupEncoder } from './backup-encoder.js'
 import {
@@ -54,8 +56,9 @@ export interface SavedMember {
   readonly currentRevision: Revision
   readonly membership: Pick<Membership, 'removedIds'>
   readonly backend: Pick<Backend, 'consistentIndex'> & {
-    readonly whole: Pick<BackendSnapshots, 'openSnapshot'>
+    readonly whole: Pick<BackendSnapshots, 'openDatabaseFile'>
   }
+  readonly state: { readonly v2: Pick<V2Store, 'freeze' | 'holdsOnlyClusterData'> }
   /** Membership and v2 keys as of the last applied entry. */
   snapshot(): CapturedSnapshot
 }
@@ -388,21 +391,20 @@ export class BackupScheduler {
     let position: LogPosition | undefined
     let revision = 0
     let timeMs = 0
-    const onCut = (): void => {
+    let index = member.backend.consistentIndex
+    const store = await this.#openFile(() => {
       // Read at the cut, not earlier: a point-in-time restore must not start from a snapshot that
       // contains later writes.
       timeMs = wallMs()
       revision = member.currentRevision
+      index = member.backend.consistentIndex
       position = this.#currentPosition()
-    }
-    const store = await promised<StoreSnapshot>((done) =>
-      member.backend.whole.openSnapshot(done, onCut, 'etcd'),
-    )
+      return position?.snapshot.v2
+    })
     let positionFile: string | undefined
     try {
-      if (position !== undefined)
-        positionFile = await this.#savePosition(timeMs, store.index, position)
-      const next: NextChunk = () => store.body.next()
+      if (position !== undefined) positionFile = await this.#savePosition(timeMs, index, position)
+      const next: NextChunk = () => store.next()
       const file = await encoder.write(target, storeName(memberId, timeMs), next, signal)
       await lastSnapshot.record(file)
       if (this.#coverage === 'replaced' || this.#coverage === 'files-lost')
@@ -418,16 +420,26 @@ export class BackupScheduler {
         await target.remove(positionFile).catch(() => undefined)
       throw error
     } finally {
-      store.body.close()
+      store.close()
     }
+  }
+
+  /** `onCut` returns the v2 store if it has frozen it, so that this is not done twice. */
+  #openFile(onCut?: () => FrozenStore | undefined): Promise<DatabaseFile> {
+    const { backend, state } = this.#dependencies.member
+    const capture = (): FrozenStore | undefined => {
+      const frozen = onCut?.()
+      return state.v2.holdsOnlyClusterData ? undefined : (frozen ?? state.v2.freeze())
+    }
+    return promised((done) =>
+      backend.whole.openDatabaseFile(done, { onCut: capture, isTransient: false }),
+    )
   }
 
   /** The space that a backup would take now, bytes. */
   async #measure(): Promise<number> {
     const { archive, encoder, member } = this.#dependencies
-    const { body } = await promised<StoreSnapshot>((done) =>
-      member.backend.whole.openSnapshot(done, undefined, 'etcd'),
-    )
+    const body = await this.#openFile()
     try {
       const position = archive && (await promised<LargeSnapshot>(member.snapshot().encode))
       const positionBytes = position?.data.length ?? 0

@@ -143,6 +143,13 @@ export const errors = {
    */
   RESPONSE_LOST: permanent('etcdserver: the request was applied, but its response was lost', 15),
   /** The backend, the disk or a peer failed in a way for which etcd has no message. */
+  /** Not an etcd error. A snapshot of etcd has no v2 data. */
+  SNAPSHOT_NEEDS_ROOT: permanent(
+    'etcdserver: permission denied: a snapshot contains the v2 data, which v2 authentication ' +
+      "protects; pass a v2 user with the root role to --user of this server's etcdctl, or enable " +
+      'v3 authentication',
+    7,
+  ),
   INTERNAL: permanent('etcdserver: internal error', 13),
 } as const satisfies Record<string, ErrorDefinition>
 

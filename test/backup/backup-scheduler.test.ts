@@ -1,6 +1,7 @@
 // Goal: a member backs itself up automatically, keeps the newest backups, and reports failures.
 // Method: a member with a short interval, whose files are read as etcdutl reads them; and the
 // scheduler alone with a fake clock.
+
 import { linkSync, mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
@@ -12,6 +13,7 @@ import { parseBackupName } from '../../src/backup/file-names.js'
 import { LastSnapshot } from '../../src/backup/last-snapshot.js'
 import { logIndex, revision } from '../../src/base/ids.js'
 import { verifySnapshotSum } from '../../src/cmd/etcdutl/snapshot/snapshot-file.js'
+import { V2Store } from '../../src/core/v2store/store.js'
 import { Etcd } from '../../src/server/etcd.js'
 import { MemoryLog } from '../api/v2/memory-log.js'
 import { FaultyTarget } from './faulty-target.js'
@@ -34,15 +36,16 @@ function setup(name: string, { reservedBytes = 0, retention = 2 } = {}) {
   const backend: SavedMember['backend'] = {
     consistentIndex: logIndex(9),
     whole: {
-      openSnapshot: (done, onCut) => {
+      openDatabaseFile: (done, options) => {
         world.nowMs += world.flushMs
-        onCut?.()
+        options?.onCut?.()
         const parts = [Buffer.alloc(world.bytes, 'a')]
         const next = async () => {
           if (world.fails) throw new Error('the backend cannot be read')
           return parts.pop()
         }
-        done(undefined, { index: logIndex(9), body: { next, close: () => undefined } })
+        done(undefined, { bytes: world.bytes, next, close: () => undefined })
+        return () => undefined
       },
     },
   }
@@ -52,6 +55,7 @@ function setup(name: string, { reservedBytes = 0, retention = 2 } = {}) {
       return revision(world.revision)
     },
     backend,
+    state: { v2: new V2Store() },
     membership: { removedIds: () => [] },
     snapshot: () => {
       throw new Error('no log is kept')

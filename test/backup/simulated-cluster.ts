@@ -147,11 +147,16 @@ export class SimulatedCluster {
         return store.revision
       },
       backend: store.state.backend,
+      state: store.state,
       membership: store.state.membership,
       snapshot: (): CapturedSnapshot => {
         const metadata = { confState: ConfState.create({}), index: index(), term: term(1) }
         const snapshot = Snapshot.create({ data: store.v2State, metadata })
-        return { metadata, encode: (done) => done(undefined, snapshot) }
+        return {
+          metadata,
+          v2: store.state.v2.freeze(),
+          encode: (done) => done(undefined, snapshot),
+        }
       },
     }
     const scheduler = new BackupScheduler(

@@ -8,7 +8,7 @@ import {
   nameOfMember,
   readCluster,
 } from '../../member/cluster-reader.js'
-import { readSnapshot } from '../../member/snapshot-reader.js'
+import { needsV2User, readSnapshot } from '../../member/snapshot-reader.js'
 import { button, type Child, download, h, link } from '../../page/elements.js'
 import { showFormDialog } from '../../page/form-dialog.js'
 import { fill, isAborted, messageOf, type View, type ViewOptions } from '../../page/view.js'
@@ -87,6 +87,35 @@ function alarmsCard({ page, state, reload }: CardOptions): HTMLElement | undefin
   )
 }
 
+/** Prompts for a v2 user if the member asks for one. Undefined if that dialog is cancelled. */
+async function downloadSnapshot(
+  options: Parameters<typeof readSnapshot>[0],
+): Promise<Blob | undefined> {
+  try {
+    return await readSnapshot(options)
+  } catch (error) {
+    if (!needsV2User(error)) throw error
+  }
+  let blob: Blob | undefined
+  await showFormDialog({
+    title: 'Sign in to the v2 API',
+    text: [
+      h('p', {}, 'A snapshot contains the v2 data, so it needs a v2 user with the root role.'),
+    ],
+    fields: [
+      { name: 'name', label: 'User', value: 'root' },
+      { name: 'password', label: 'Password', type: 'password' },
+    ],
+    action: 'Download',
+    submit: async ({ name = '', password = '' }) => {
+      blob = await readSnapshot({ ...options, v2User: { name, password } }).catch((error) => {
+        throw needsV2User(error) ? new Error('Wrong password, or not a v2 root user.') : error
+      })
+    },
+  })
+  return blob
+}
+
 function snapshotCard({ page, signal, state }: CardOptions): HTMLElement {
   const progress = h('progress', { hidden: true, 'aria-label': 'Snapshot' })
   const note = h('span', { class: 'note', role: 'status' })
@@ -99,7 +128,8 @@ function snapshotCard({ page, signal, state }: CardOptions): HTMLElement {
         progress.value = received
         note.textContent = `${sizeText(received)} of ${sizeText(total)}`
       }
-      const blob = await readSnapshot({ calls: page.calls, signal, onProgress })
+      const blob = await downloadSnapshot({ calls: page.calls, signal, onProgress })
+      if (blob === undefined) throw new Error('Nothing was saved.')
       const day = new Date().toISOString().slice(0, 19).replace(/\D/g, '-')
       const name = sanitizeFileName(nameOfMember(state, state.status.header.member_id))
       download(`etcd-${name}-${day}.db`, [blob])
@@ -115,7 +145,7 @@ function snapshotCard({ page, signal, state }: CardOptions): HTMLElement {
     h(
       'p',
       {},
-      'A snapshot contains this member’s v3 keys, leases, users and roles, but no v2 keys. ',
+      'A snapshot contains this member’s keys, leases, users and roles, including those of the v2 API. ',
       'Restore it with ',
       h('code', {}, 'etcdutl snapshot restore'),
       '.',

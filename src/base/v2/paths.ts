@@ -7,6 +7,9 @@ export const CLUSTER_NAMESPACE = '/0'
 export const KEYS_NAMESPACE = '/1'
 /** The root of the v2 API's users and roles. Created with the first of them; holds no keys. */
 export const AUTH_NAMESPACE = '/2'
+export const AUTH_ENABLED_PATH = '/2/enabled'
+/** A user's name follows. */
+export const AUTH_USERS_PATH = '/2/users/'
 
 export const MEMBERS_PATH = '/0/members'
 export const REMOVED_MEMBERS_PATH = '/0/removed_members'

@@ -2,6 +2,7 @@ import { buggify, mark, threshold } from '../../base/fault-injection/buggify.js'
 import { type LogIndex, logIndex } from '../../base/ids.js'
 import { invariant } from '../../base/invariant.js'
 import { runInSlices } from '../../base/scheduling/sliced-work.js'
+import type { FrozenStore } from '../../core/v2store/frozen-store.js'
 import type { StoreScope } from '../../core/v2store/store-json.js'
 import type { LargeSnapshot } from '../../store/snapshot/snapshot-file.js'
 import type { SnapshotMetadata } from '../../wire/raftpb.js'
@@ -37,6 +38,7 @@ const UNSAVED_SHARE_MAX = 2 * UNSAVED_SHARE
 /** The membership and the v2 store as of one entry. Later entries do not change it. */
 export interface CapturedSnapshot {
   readonly metadata: SnapshotMetadata
+  readonly v2: FrozenStore
   /** Encodes a small v2 store synchronously, and a large one over many event-loop iterations. */
   readonly encode: (done: (failure: Error | undefined, snapshot?: LargeSnapshot) => void) => void
 }
@@ -105,7 +107,7 @@ export class Snapshotter {
         (task) => scheduler.soon(task),
         (failure, data) => done(failure, data && { data, metadata }),
       )
-    return { metadata, encode }
+    return { metadata, v2, encode }
   }
 
   /** Truncates the in-memory Raft log, and saves a snapshot if one is due or `isForced` is set. */

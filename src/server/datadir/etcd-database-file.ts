@@ -1,12 +1,14 @@
 /** Locates etcd's database file before and after its import into the backend. */
 import { closeSync, fstatSync, openSync } from 'node:fs'
 import { join } from 'node:path'
+import { wholeBytes } from '../../base/bytes/large-bytes.js'
 import type { LogIndex } from '../../base/ids.js'
 import { readAhead } from '../../platform/fs/read-ahead.js'
 import type { Disk } from '../../ports/disk.js'
 import type { Log } from '../../ports/log.js'
 import { indexOfDatabase } from '../../store/backend/database-entries.js'
 import { IMPORTED_DATABASE } from '../../store/backend/engine-names.js'
+import { v2StateOfDatabase } from '../../store/backend/v2-bucket.js'
 import { BoltFile } from '../../store/bolt/bolt-file.js'
 import { BoltFileError } from '../../store/bolt/bolt-page.js'
 
@@ -47,6 +49,14 @@ export function databaseIndex(path: string): LogIndex | undefined {
     throw error
   }
 }
+
+/** The v2 store of a saved snapshot that is known to have one. Throws BoltFileError. */
+export const readV2State = (path: string): Uint8Array =>
+  withDatabase(path, (file) => {
+    const state = v2StateOfDatabase(file)
+    if (state === undefined) throw new BoltFileError(`${path} changed while it was read`)
+    return wholeBytes(state)
+  })
 
 /** The database that came with a snapshot, if etcd stopped before it had installed that file. */
 export function receivedDatabase(

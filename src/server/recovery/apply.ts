@@ -1,6 +1,7 @@
 /** The third step of recovery: runs a plan. The process may be killed at any point. */
 import { type LogIndex, logIndex, NO_MEMBER, type Term, term } from '../../base/ids.js'
 import { exhaustive, invariant } from '../../base/invariant.js'
+import { V2Store } from '../../core/v2store/store.js'
 import { encodeConfState } from '../../member/apply/conf-state-row.js'
 import { EntryReplay } from '../../member/apply/entry-replay.js'
 import { snapshotOfBackend } from '../../member/compose/backend-position.js'
@@ -18,7 +19,7 @@ import type { SnapshotFiles } from '../../store/snapshot/snapshot-files.js'
 import { Wal } from '../../store/wal/wal.js'
 import type { WalOptions } from '../../store/wal/wal-options.js'
 import { ConfState, type Entry, type HardState, type Snapshot } from '../../wire/raftpb.js'
-import { adoptReceivedDatabase } from '../datadir/etcd-database-file.js'
+import { adoptReceivedDatabase, readV2State } from '../datadir/etcd-database-file.js'
 import { recordStoreFormat } from '../datadir/format-version.js'
 import { importEtcdDatabase } from '../datadir/import-database.js'
 import { type DataLocation, memberPath } from './data-location.js'
@@ -66,7 +67,10 @@ export async function applyRepairs(
       await applyRepair(context, repair, wal)
     }
   }
-  return repairs.at(-1)?.kind === 'snapshot-backend' ? inspectWal(context) : wal
+  const hasNewSnapshot = repairs.some(
+    ({ kind }) => kind === 'snapshot-backend' || kind === 'snapshot-database',
+  )
+  return hasNewSnapshot ? inspectWal(context) : wal
 }
 
 async function applyRepair(
@@ -88,6 +92,8 @@ async function applyRepair(
       return saveSnapshotFile(context, repair.snapshot)
     case 'roll-forward':
       return rollForward(context, repair, wal)
+    case 'snapshot-database':
+      return snapshotDatabase(context, repair, wal)
     case 'snapshot-backend':
       return snapshotBackend(context, repair, wal)
     default:
@@ -156,6 +162,19 @@ async function rollForward(
     backend.rows.putMeta('confState', encodeConfState(wal.snapshot.metadata.confState))
   }
   await promisedVoid((done) => backend.close(done))
+}
+
+async function snapshotDatabase(
+  context: Context,
+  { path, at }: RepairOf<'snapshot-database'>,
+  found: IntactWal,
+): Promise<void> {
+  const v2 = new V2Store()
+  const recovered = v2.recover(readV2State(path))
+  if (recovered.kind === 'unreadable')
+    throw new Error(`the v2 store in ${path} cannot be read: ${recovered.reason}`)
+  context.log.warn('resuming from a saved snapshot, with its v2 data', { path, index: at.index })
+  await recordSnapshot(context, found, snapshotOfBackend(at, v2), at.term)
 }
 
 /** After a crash before the end, the snapshot is ignored and the repair is repeated. */

@@ -12,6 +12,7 @@ import { LIVE } from '../../store/backend/engine-names.js'
 import { needsMigration } from '../../store/backend/migrate-backend.js'
 import { settled } from '../../store/backend/promised.js'
 import { UnreadableStore } from '../../store/backend/unreadable-store.js'
+import { v2StateOfDatabase } from '../../store/backend/v2-bucket.js'
 import { checkDatabase } from '../../store/bolt/bolt-check.js'
 import { BoltFileError } from '../../store/bolt/bolt-page.js'
 import { CorruptSegment } from '../../store/segments/corrupt-segment.js'
@@ -66,6 +67,8 @@ type DatabaseFindings = Readonly<{
   kind: 'database'
   path: string
   position: BackendPosition
+  /** Whether the file is a saved snapshot with the v2 store as of `position`. */
+  hasV2?: boolean
 }>
 type CorruptBackend = Readonly<{ kind: 'corrupt'; problem: string }>
 export type BackendFindings =
@@ -145,7 +148,8 @@ export async function inspectDatabase(
     const position = await readBackendPosition((bucket) =>
       withDatabase(path, (file) => [...file.entries(bucket)]),
     )
-    return { kind: 'database', path, position }
+    const hasV2 = withDatabase(path, v2StateOfDatabase) !== undefined
+    return { kind: 'database', path, position, ...(hasV2 && { hasV2 }) }
   } catch (error) {
     const reason = error instanceof BoltFileError ? error.message : corruptionIn(error)
     if (reason === undefined) throw error

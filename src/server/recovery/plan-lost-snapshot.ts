@@ -24,10 +24,12 @@ export function planLostSnapshot(compared: Comparison): Plan {
   if (typeof at === 'string') return fail('SNAPSHOT_MISSING', `${missing}, and ${at}`, advice)
   if (reachedIndex(findings) > Math.max(wal.lastIndex, position.index))
     return shortWalFailure(compared)
+  const isV2Saved = findings.backend.kind === 'database' && findings.backend.hasV2 === true
   // Since version 3.6, etcd has no v2 store.
   const mayHaveV2 =
-    findings.databaseIndex !== position.index ||
-    storageVersionOf(position.membership.version) === undefined
+    !isV2Saved &&
+    (findings.databaseIndex !== position.index ||
+      storageVersionOf(position.membership.version) === undefined)
   if (mayHaveV2 && settings.enableV2) {
     const keep =
       advice.action === 'replace-member' ? advice.text : 'restore a backup of the v2 keys'

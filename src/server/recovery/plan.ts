@@ -82,16 +82,32 @@ function choosePlan(findings: Findings, settings: PlanSettings): Plan {
     holeFailure(compared) ??
     (wal.isSnapshotLost ? planLostSnapshot(compared) : planMismatch(compared))
   if (plan.kind === 'fail') return plan
+  const fromDatabase = databaseSnapshot(compared, plan.repairs)
+  const repairs =
+    fromDatabase === undefined
+      ? [...backendRepairs(compared), ...snapshotRepairs(compared), ...plan.repairs]
+      : [...snapshotRepairs(compared), fromDatabase, ...backendRepairs(compared)]
   return (
     voterFailure(compared) ??
-    repair(
-      ...laterSnapshotRepairs(findings),
-      ...spaceRepairs(findings),
-      ...backendRepairs(compared),
-      ...snapshotRepairs(compared),
-      ...plan.repairs,
-    )
+    repair(...laterSnapshotRepairs(findings), ...spaceRepairs(findings), ...repairs)
   )
+}
+
+/**
+ * If the database file is a saved snapshot whose v2 store the WAL cannot reproduce, the repair that
+ * replaces `planned`. It precedes the import, after which a start no longer reads that file.
+ */
+function databaseSnapshot(
+  { findings: { backend }, wal, position }: Comparison,
+  planned: readonly Repair[],
+): Repair | undefined {
+  if (backend.kind !== 'database' || backend.hasV2 !== true) return undefined
+  const step = { kind: 'snapshot-database', path: backend.path } as const
+  const last = planned.at(-1)
+  if (last?.kind === 'snapshot-backend') return { ...step, at: last.at }
+  // --force-new-cluster has lowered the index to the end of the WAL.
+  if (position.index === backend.position.index || position.index === 0) return undefined
+  return { ...step, at: { ...position, term: (wal.entries.at(-1) ?? wal.record).term } }
 }
 
 /** Fails if `member/format` is corrupt, or names a format of a later version. */

@@ -23,6 +23,8 @@ export type Repair =
   | Readonly<{ kind: 'write-snapshot-file'; snapshot: Snapshot }>
   /** Applies the entries between the backend and the WAL's snapshot. */
   | Readonly<{ kind: 'roll-forward'; from: BackendPosition; entries: readonly Entry[] }>
+  /** Records a snapshot with the v2 store of a database file, before that file is imported. */
+  | Readonly<{ kind: 'snapshot-database'; path: string; at: BackendPosition }>
   /** Records a snapshot of the backend, so that the WAL continues from there. Must come last. */
   | Readonly<{ kind: 'snapshot-backend'; at: BackendPosition; keepsV2: boolean }>
 
@@ -106,7 +108,7 @@ export function assertPlanRules(
     invariant(backend.kind === 'missing', 'a backend never starts without its WAL')
     return
   }
-  if (kinds.includes('snapshot-backend')) return
+  if (kinds.includes('snapshot-backend') || kinds.includes('snapshot-database')) return
   invariant(!wal.isSnapshotLost, 'a lost snapshot is replaced')
   // The index of such a database file is lowered on import.
   const isRenumbered = forceNewCluster && backend.kind === 'database'

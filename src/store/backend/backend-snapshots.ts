@@ -1,5 +1,6 @@
 import type { DaemonError } from '../../base/errors.js'
 import { SingleFlight } from '../../base/scheduling/single-flight.js'
+import type { FrozenStore } from '../../core/v2store/frozen-store.js'
 import type { CompletionWith, DatabaseFile, KeyValueEngine } from '../../ports/key-value-engine.js'
 import type { SegmentSet } from '../segments/segment-set.js'
 import { hashBackend } from './backend-hash.js'
@@ -21,6 +22,9 @@ interface BackendSnapshotsOptions {
 
 /** What a receiver can read: this program's segment files, or etcd's database file. */
 export type SnapshotForm = 'segments' | 'etcd'
+
+/** Called at the entry that a file is taken at. Returns the v2 store, if the file is to have it. */
+type CaptureV2 = () => FrozenStore | undefined
 
 /**
  * Point-in-time views of all buckets: a snapshot for another member, a database file or a hash.
@@ -63,12 +67,24 @@ export class BackendSnapshots {
   }
 
   /**
-   * Opens the current contents as an etcd database file, each part of which is valid only until the
-   * next is requested. Returns a function that cancels the work; `done` is called even then.
+   * Opens the current contents as an etcd database file. With `isTransient`, each part is valid only
+   * until the next is requested. Returns a function that cancels the work; `done` is called even
+   * then.
    */
-  openDatabaseFile(done: CompletionWith<DatabaseFile | undefined>): () => void {
+  openDatabaseFile(
+    done: CompletionWith<DatabaseFile | undefined>,
+    {
+      onCut,
+      isTransient = true,
+    }: { readonly onCut?: CaptureV2; readonly isTransient?: boolean } = {},
+  ): () => void {
+    const { defer, writer } = this.#options
     let isCancelled = false
     let planning: BackendView | undefined
+    let store: FrozenStore | undefined
+    const capture = (): void => {
+      if (!isCancelled) store = onCut?.()
+    }
     this.#openView((failure, view) => {
       if (view === undefined || isCancelled) {
         view?.close()
@@ -80,11 +96,12 @@ export class BackendSnapshots {
         planning = undefined
         done(error, file)
       }
-      createDatabaseFile(view, this.#options.defer, { isTransient: true }).then(
+      const v2 = store && { store, index: writer.writtenIndex }
+      createDatabaseFile(view, defer, { isTransient, v2 }).then(
         (file) => finish(undefined, file),
         (error: Error) => finish(error, undefined),
       )
-    })
+    }, capture)
     return () => {
       isCancelled = true
       planning?.close()

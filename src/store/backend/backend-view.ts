@@ -77,7 +77,7 @@ export class BackendView {
 
   /** The entries of a range of the engine, with the engine's keys. */
   engineEntries(range: EngineRange): AsyncGenerator<readonly EngineEntry[], undefined> {
-    this.#assertOpen()
+    this.assertOpen()
     return this.#reportingCorruption(engineEntries(this.#engine, range, this.#snapshot))
   }
 
@@ -96,7 +96,7 @@ export class BackendView {
     for (const { segment, rowCount, deleted } of this.segments) {
       const { table } = segment
       for (let from = 0; from < rowCount; from += SIZES_PER_BATCH) {
-        this.#assertOpen()
+        this.assertOpen()
         const sizes: BoltEntry[] = []
         for (let at = from; at < Math.min(rowCount, from + SIZES_PER_BATCH); at++) {
           if (deleted.has(at)) continue
@@ -127,7 +127,7 @@ export class BackendView {
   async *#readAhead<Result>(reads: Iterable<Steps<Result>>): AsyncGenerator<Result, undefined> {
     let previous: Promise<Result> | undefined
     for (const read of reads) {
-      this.#assertOpen()
+      this.assertOpen()
       const next = settled(read)
       next.catch((failure) => failure instanceof CorruptSegment && this.#onCorruption?.(failure))
       if (previous !== undefined) yield await previous
@@ -137,7 +137,8 @@ export class BackendView {
     return undefined
   }
 
-  #assertOpen(): void {
+  /** Throws once the view is closed. */
+  assertOpen(): void {
     if (this.#isClosed) throw new Error('the view of the backend was closed')
   }
 }

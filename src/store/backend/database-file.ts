@@ -1,10 +1,19 @@
+import type { LogIndex } from '../../base/ids.js'
 import { hideDowngrade } from '../../core/membership/membership-rows.js'
+import type { FrozenStore } from '../../core/v2store/frozen-store.js'
 import type { DatabaseFile } from '../../ports/key-value-engine.js'
 import type { BoltEntry } from '../bolt/bolt-file.js'
 import { type BucketSource, planDatabase } from '../bolt/database-writer.js'
 import { INLINE_BYTES_MAX } from '../bolt/page-encoder.js'
 import type { BackendView } from './backend-view.js'
 import { BUCKETS } from './buckets.js'
+import { v2BucketOf } from './v2-bucket.js'
+
+interface FileOptions {
+  readonly isTransient?: boolean
+  /** A v2 store to include, and the entry at which both it and the view were taken. */
+  readonly v2?: { readonly store: FrozenStore; readonly index: LogIndex } | undefined
+}
 
 /**
  * Plans an etcd database file with the contents of a view, which the file then owns. Planning reads
@@ -14,12 +23,16 @@ import { BUCKETS } from './buckets.js'
 export async function createDatabaseFile(
   view: BackendView,
   defer: (task: () => void) => void,
-  { isTransient = false }: { readonly isTransient?: boolean } = {},
+  { isTransient = false, v2 }: FileOptions = {},
 ): Promise<DatabaseFile> {
+  const pause = async (): Promise<void> => {
+    await new Promise<void>((resolve) => defer(resolve))
+    view.assertOpen()
+  }
   async function* sizes(): AsyncGenerator<readonly BoltEntry[]> {
     for (const batch of view.rowSizes()) {
       yield batch
-      await new Promise<void>((resolve) => defer(resolve))
+      await pause()
     }
   }
   async function* clusterRows(): AsyncGenerator<readonly BoltEntry[]> {
@@ -36,6 +49,7 @@ export async function createDatabaseFile(
     return name === 'key' && canPlanBySizes ? { ...source, sizes } : source
   })
   try {
+    if (v2 !== undefined) sources.push(await v2BucketOf(v2.store, v2.index, pause))
     const planned = await planDatabase(sources)
     const parts = planned.parts(isTransient)
     return {

@@ -1,8 +1,10 @@
 // Goal: a snapshot whose transfer fails is requested again, and one that cannot be installed stops
 // the member. Method: an exchange with scripted failures of its disk, backend and state machine.
+
 import { expect, test } from 'vitest'
 import { logIndex, memberId } from '../../../src/base/ids.js'
 import { createMessage } from '../../../src/core/raft/message.js'
+import { V2Store } from '../../../src/core/v2store/store.js'
 import {
   SnapshotExchange,
   type SnapshotExchangeOptions,
@@ -25,6 +27,7 @@ function exchangeThat({ fails, storeIndex = 5 }: { fails?: Failing; storeIndex?:
   const snapshots = {
     savedIndex: logIndex(0),
     capture: (index: number): CapturedSnapshot => ({
+      v2: new V2Store().freeze(),
       metadata: snapshotAt(index).metadata,
       encode: (done) => done(undefined, snapshotAt(index)),
     }),

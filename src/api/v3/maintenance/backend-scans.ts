@@ -16,10 +16,14 @@ export class BackendScans {
     this.#bytesEach = bytesEach
   }
 
-  /** Returns true if the call is admitted; `end` must follow. Otherwise fails the call. */
-  tryBegin(call: Pick<UnaryCall<unknown>, 'fail'>): boolean {
-    if (this.#count === 0) this.#budget?.reserve('responses', this.#bytesEach)
-    else if (this.#budget?.tryReserve('responses', this.#bytesEach) === false) {
+  /**
+   * Returns true if the call is admitted; `end` must follow, with the same `extraBytes`. Otherwise
+   * fails the call.
+   */
+  tryBegin(call: Pick<UnaryCall<unknown>, 'fail'>, extraBytes = 0): boolean {
+    const bytes = this.#bytesEach + extraBytes
+    if (this.#count === 0) this.#budget?.reserve('responses', bytes)
+    else if (this.#budget?.tryReserve('responses', bytes) === false) {
       call.fail(outOfMemory('responses'))
       return false
     }
@@ -27,8 +31,8 @@ export class BackendScans {
     return true
   }
 
-  end(): void {
+  end(extraBytes = 0): void {
     this.#count--
-    this.#budget?.release('responses', this.#bytesEach)
+    this.#budget?.release('responses', this.#bytesEach + extraBytes)
   }
 }

@@ -1,6 +1,5 @@
 import { createHash } from 'node:crypto'
 import { acquirePart, bytesOf } from '../../../base/bytes/buffer-pool.js'
-import type { ErrorCode } from '../../../base/errors.js'
 import { failureText } from '../../../base/failure-text.js'
 import { humanSize } from '../../../base/format/human-size.js'
 import { storageVersionText } from '../../../core/membership/membership-rows.js'
@@ -12,6 +11,7 @@ import { Writer } from '../../../wire/writer.js'
 import { adminStreamCheck } from '../auth/admin-stream.js'
 import { failureOf, type ServiceContext, serverStream } from '../method.js'
 import { BackendScans } from './backend-scans.js'
+import { authorizeV2Data, type PermissionCheck } from './v2-permission.js'
 
 type Call = StreamCall<Encodable<typeof rpc.SnapshotResponse>>
 
@@ -19,10 +19,12 @@ type Call = StreamCall<Encodable<typeof rpc.SnapshotResponse>>
 const BLOB_BYTES = 32 * 1024
 /** The buffers of one snapshot. */
 const SNAPSHOT_BYTES = 12 * 1024 ** 2
+/** A frozen view of the v2 store takes at most about this share of the store's memory. */
+const FROZEN_SHARE = 1 / 4
 
 /**
- * Maintenance.Snapshot: streams the backend as an etcd database file, followed by its SHA-256, with
- * which `etcdctl snapshot save` verifies the file.
+ * Maintenance.Snapshot: streams the backend and the v2 store as an etcd database file, followed by
+ * its SHA-256, with which `etcdctl snapshot save` verifies the file.
  */
 export function snapshotMethod(context: ServiceContext): RpcMethod {
   const scans = new BackendScans(context.memoryBudget, SNAPSHOT_BYTES)
@@ -31,42 +33,63 @@ export function snapshotMethod(context: ServiceContext): RpcMethod {
     '/etcdserverpb.Maintenance/Snapshot',
     { request: rpc.SnapshotRequest, response: rpc.SnapshotResponse },
     (_request, call) => {
-      if (!scans.tryBegin(call)) return
-      const { member } = context
-      const { backend, membership } = member
-      // The storage version in the file. There is none before 3.6.
-      const version = storageVersionText(membership.version) ?? ''
-      const checkPermission = adminStreamCheck(context, call)
-      const fail = (error: unknown): void => {
-        // A shutdown, or a snapshot that replaces the backend, aborts its readers.
-        const isClosed = !member.isServing || member.backend !== backend
-        call.fail(isClosed ? failureOf('STOPPED') : { status: 2, message: failureText(error) })
-      }
-      const cancel = backend.whole.openDatabaseFile((failure, file) => {
-        if (file === undefined) {
-          scans.end()
-          fail(failure)
-          return
-        }
-        const onClosed = member.beginWork('store-snapshot')
-        const size = humanSize(file.bytes)
-        const sent = { 'total-bytes': file.bytes, size, 'storage-version': version }
-        context.log?.info('sending database snapshot to client', sent)
-        sendFile(file, version, call, checkPermission)
-          .then((isComplete) => {
-            if (isComplete) context.log?.info('successfully sent database snapshot to client', sent)
-          })
-          .catch(fail)
-          .finally(() => {
-            file.close()
-            onClosed()
-            scans.end()
-          })
+      const checkV3 = adminStreamCheck(context, call)
+      authorizeV2Data(context, call, (checkV2) => {
+        if (!call.isCancelled) serve(context, scans, call, () => checkV3() ?? checkV2())
       })
-      call.onCancel(cancel)
     },
     'allowed-on-learner',
   )
+}
+
+function serve(
+  context: ServiceContext,
+  scans: BackendScans,
+  call: Call,
+  checkPermission: PermissionCheck,
+): void {
+  const { member } = context
+  const { backend, membership } = member
+  const { v2 } = member.state
+  // While a restart replays entries that the backend already has, the v2 store lags behind it.
+  const isReplaying = backend.consistentIndex > member.appliedIndex
+  const rejection = checkPermission() ?? (isReplaying ? 'TIMEOUT' : undefined)
+  if (rejection !== undefined) {
+    call.fail(failureOf(rejection))
+    return
+  }
+  const frozenBytes = v2.holdsOnlyClusterData ? 0 : Math.ceil(v2.treeBytes * FROZEN_SHARE)
+  if (!scans.tryBegin(call, frozenBytes)) return
+  // The storage version in the file. There is none before 3.6.
+  const version = storageVersionText(membership.version) ?? ''
+  const fail = (error: unknown): void => {
+    // A shutdown, or a snapshot that replaces the backend, aborts its readers.
+    const isClosed = !member.isServing || member.backend !== backend
+    call.fail(isClosed ? failureOf('STOPPED') : { status: 2, message: failureText(error) })
+  }
+  const onOpened = (failure: Error | undefined, file: DatabaseFile | undefined): void => {
+    if (file === undefined) {
+      scans.end(frozenBytes)
+      fail(failure)
+      return
+    }
+    const onClosed = member.beginWork('store-snapshot')
+    const size = humanSize(file.bytes)
+    const sent = { 'total-bytes': file.bytes, size, 'storage-version': version }
+    context.log?.info('sending database snapshot to client', sent)
+    sendFile(file, version, call, checkPermission)
+      .then((isComplete) => {
+        if (isComplete) context.log?.info('successfully sent database snapshot to client', sent)
+      })
+      .catch(fail)
+      .finally(() => {
+        file.close()
+        onClosed()
+        scans.end(frozenBytes)
+      })
+  }
+  const onCut = () => (v2.holdsOnlyClusterData ? undefined : v2.freeze())
+  call.onCancel(backend.whole.openDatabaseFile(onOpened, { onCut }))
 }
 
 /** Resolves to whether the whole file was sent. */
@@ -74,7 +97,7 @@ async function sendFile(
   file: DatabaseFile,
   version: string,
   call: Call,
-  checkPermission: () => ErrorCode | undefined,
+  checkPermission: PermissionCheck,
 ): Promise<boolean> {
   const hash = createHash('sha256')
   const drained = (): Promise<void> =>

@@ -1,5 +1,6 @@
 import { compareBytes } from '../../../core/mvcc/compare-bytes.js'
-import type { BoltEntry } from '../../../store/bolt/bolt-file.js'
+import { V2_BUCKET, v2StateOfDatabase } from '../../../store/backend/v2-bucket.js'
+import type { BoltEntry, BoltFile } from '../../../store/bolt/bolt-file.js'
 import type { BucketSource } from '../../../store/bolt/database-writer.js'
 
 export type Rows = AsyncIterable<BoltEntry> | Iterable<BoltEntry>
@@ -61,10 +62,13 @@ export interface BucketChange {
 
 /** The buckets of a backend with changes applied, as input for a new bbolt file. */
 export function changedBuckets(
-  store: Pick<StoredRows, 'buckets' | 'rows'>,
+  store: Pick<StoredRows, 'buckets' | 'rows'> & { readonly file?: BoltFile },
   changes: ReadonlyMap<string, BucketChange>,
 ): readonly BucketSource[] {
-  const names = [...new Set([...store.buckets, ...changes.keys()])]
+  // The copy looks unmodified, so outdated v2 data in it could pass for current.
+  const keepsV2 = store.file !== undefined && v2StateOfDatabase(store.file) !== undefined
+  const copied = store.buckets.filter((name) => keepsV2 || name !== V2_BUCKET)
+  const names = [...new Set([...copied, ...changes.keys()])]
   return names.sort(byBytes).map((name) => {
     const change = changes.get(name)
     const has = store.buckets.includes(name) && change?.isEmptied !== true

@@ -6,10 +6,11 @@ import { nodeDisk } from '../../../platform/fs/disk.js'
 import type { Log } from '../../../ports/log.js'
 import { promisedVoid } from '../../../store/backend/promised.js'
 import { type BucketSource, planDatabase } from '../../../store/bolt/database-writer.js'
+import type { LargeSnapshot } from '../../../store/snapshot/snapshot-file.js'
 import { SnapshotFiles } from '../../../store/snapshot/snapshot-files.js'
 import { Wal } from '../../../store/wal/wal.js'
 import type { WalSnapshot } from '../../../wire/disk-messages.js'
-import type { Entry, HardState, Snapshot } from '../../../wire/raftpb.js'
+import type { Entry, HardState } from '../../../wire/raftpb.js'
 import { databasePath, snapPath } from '../backend/open-backend.js'
 import { type DataPaths, makeDataDirectory } from './new-directory.js'
 
@@ -45,7 +46,7 @@ interface MemberLogContent {
   readonly entries: readonly Entry[]
   readonly hardState: HardState
   /** Without a snapshot, the WAL is read from its beginning. */
-  readonly snapshot: Snapshot | undefined
+  readonly snapshot: LargeSnapshot | undefined
 }
 
 /** Writes a new snapshot file and WAL. Resolves when they are durable. */

@@ -21,6 +21,8 @@ export interface BackendSource {
   readonly path: string
   /** All buckets except `key`, with the engine's keys. */
   readonly smallBuckets: readonly EngineEntry[]
+  /** Reads the v2 store, if this is a saved snapshot that has one. Throws BoltFileError. */
+  readonly v2State?: (() => Uint8Array) | undefined
   /** Reads bucket `key` from disk, in revision order. */
   readonly rows: () => AsyncIterable<readonly RowItem[]> | Iterable<readonly RowItem[]>
 }

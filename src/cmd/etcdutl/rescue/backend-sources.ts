@@ -3,9 +3,11 @@ import { nodeDisk } from '../../../platform/fs/disk.js'
 import { SegmentDirectory } from '../../../platform/fs/segment-directory.js'
 import { BackendCorrupt, currentManifest } from '../../../platform/leveldb/verify/level-check.js'
 import type { EngineEntry, EngineRange } from '../../../ports/key-value-engine.js'
+import { readV2State } from '../../../server/datadir/etcd-database-file.js'
 import { isDiskError, namesIn } from '../../../server/recovery/data-location.js'
 import { inspectLevelDb } from '../../../server/recovery/inspect-leveldb.js'
 import { BUCKETS, bucketRange, engineKey } from '../../../store/backend/buckets.js'
+import { v2StateOfDatabase } from '../../../store/backend/v2-bucket.js'
 import { SEGMENT_LIST_RANGE } from '../../../store/segments/segment-list.js'
 import type { StoreAccess } from '../backend/file-lock.js'
 import { rowOf } from '../backend/offline-store.js'
@@ -48,7 +50,8 @@ export async function boltSource(path: string, access: StoreAccess): Promise<Bac
         value: new Uint8Array(value),
       })),
     )
-    return { kind: 'bbolt', path, smallBuckets, rows }
+    const v2State = v2StateOfDatabase(file) && (() => readV2State(path))
+    return { kind: 'bbolt', path, smallBuckets, v2State, rows }
   } finally {
     await close()
   }

@@ -1,10 +1,27 @@
+import { confStateOf } from '../../../member/compose/backend-position.js'
 import type { Entry, Snapshot } from '../../../wire/raftpb.js'
+import type { BackendCopy } from './backend-copy.js'
 import { coverageOf, type Survivor } from './survivor.js'
 
 /** Entries `from` to `to`, inclusive. */
 export interface IndexRange {
   readonly from: number
   readonly to: number
+}
+
+function newestSnapshot(
+  survivors: readonly Survivor[],
+  backups: readonly BackendCopy[],
+): Snapshot | undefined {
+  const [file] = survivors
+    .flatMap(({ snapshot }) => snapshot ?? [])
+    .sort((a, b) => b.metadata.index - a.metadata.index)
+  const [saved] = [...survivors.flatMap(({ backends }) => backends), ...backups]
+    .filter(({ position, v2State }) => v2State && position.index > (file?.metadata.index ?? 0))
+    .sort((a, b) => b.position.index - a.position.index)
+  if (saved?.v2State === undefined) return file
+  const { index, term, membership } = saved.position
+  return { data: saved.v2State(), metadata: { index, term, confState: confStateOf(membership) } }
 }
 
 /** The Raft log of the newest survivor, with its gaps filled from the others where that is safe. */
@@ -15,11 +32,11 @@ export class MergedLog {
   readonly end: number
   /** False if a missing or corrupt end of a WAL may have had later entries. */
   readonly isEndKnown: boolean
-  /** The newest intact snapshot file. */
+  /** The newest intact v2 store, from a snapshot file or from a saved snapshot. */
   readonly snapshot: Snapshot | undefined
 
   /** `survivors` has the newest first. */
-  constructor(survivors: readonly Survivor[]) {
+  constructor(survivors: readonly Survivor[], backups: readonly BackendCopy[]) {
     const byIndex = new Map<number, Entry>()
     for (const [at, { entries, commit }] of survivors.entries()) {
       // Logs that share an entry are identical up to it (Raft §5.3).
@@ -38,9 +55,7 @@ export class MergedLog {
     this.isEndKnown =
       current !== undefined &&
       (complete.length === survivors.length || coverageOf(current, complete).isQuorum)
-    this.snapshot = survivors
-      .flatMap(({ snapshot }) => snapshot ?? [])
-      .sort((a, b) => b.metadata.index - a.metadata.index)[0]
+    this.snapshot = newestSnapshot(survivors, backups)
   }
 
   /** The entries that are missing after `index`. Cost: O(entries). */

@@ -40,7 +40,7 @@ export interface RescueSources {
 export const openWholeState =
   ({ survivors, backups }: RescueSources, loss: Loss) =>
   async (options: RestoreOptions, access: StoreAccess): Promise<RestoredContent> => {
-    const log = new MergedLog(survivors)
+    const log = new MergedLog(survivors, backups)
     const backend = await chooseBackend(survivors, backups, log)
     recordLoss(survivors, log, backend.copy, loss)
     const directory = join(options.dataDir, 'replayed')

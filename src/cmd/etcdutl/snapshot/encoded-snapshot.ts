@@ -5,9 +5,11 @@ import { basename, dirname, join } from 'node:path'
 import { BackupDecoder } from '../../../backup/backup-decoder.js'
 import { DirectoryTarget } from '../../../backup/directory-target.js'
 import { withProgress } from '../../../cli/progress-line.js'
+import type { StoreAccess } from '../backend/file-lock.js'
 import { openDatabase } from '../backend/open-backend.js'
 import { inScratchDirectory } from './point-in-time.js'
 import type { RestoredContent, RestoreOptions } from './restore.js'
+import { savedContent } from './saved-content.js'
 import { assertMatchesName } from './snapshot-file.js'
 
 /** Writes the database of a snapshot to `to`, and verifies the snapshot's checksum. */
@@ -27,11 +29,14 @@ export async function decodeSnapshot(
   }
 }
 
-export function openEncodedSnapshot(options: RestoreOptions): Promise<RestoredContent> {
+export function openEncodedSnapshot(
+  options: RestoreOptions,
+  { log }: StoreAccess,
+): Promise<RestoredContent> {
   return inScratchDirectory(options, async (directory) => {
     const path = join(directory, 'store.db')
     await decodeSnapshot(options.path, path, options.identityFiles)
     assertMatchesName(options.path, path)
-    return { store: await openDatabase(path), v2State: undefined, toRevision: options.toRevision }
+    return savedContent(await openDatabase(path), options, log)
   })
 }

@@ -189,7 +189,11 @@ async function listingOf(
   }
   const verification =
     verifies && newest !== undefined
-      ? await verified(path, (options) => openStoredSnapshot(reader, newest.name, options), log)
+      ? await verified(
+          path,
+          (options) => openStoredSnapshot(reader, newest.name, options, log),
+          log,
+        )
       : undefined
   return {
     timelines,

@@ -29,6 +29,7 @@ import { isGapBetweenMembers } from './member-succession.js'
 import { choiceRequired, type FoundTimelines, findMergedTimelines } from './merged-timelines.js'
 import { oldestRevisionOf } from './past-revision.js'
 import type { RestoredContent, RestoreOptions } from './restore.js'
+import { savedContent } from './saved-content.js'
 import { type RestoreTarget, replayTimeline, type TimelineSource } from './timeline-replay.js'
 import {
   newerUnplacedFile,
@@ -101,12 +102,13 @@ export function openStoredSnapshot(
   reader: BackupReader,
   name: string,
   options: RestoreOptions,
+  log: Log,
 ): Promise<RestoredContent> {
   return inScratchDirectory(options, async (directory) => {
     const path = join(directory, 'store.db')
     if (!(await reader.fetch(name, path)))
       throw new CommandFailure(reader.unusable.get(name) ?? name)
-    return { store: await openDatabase(path), v2State: undefined, toRevision: options.toRevision }
+    return savedContent(await openDatabase(path), options, log, { location: reader, name })
   })
 }
 
@@ -231,7 +233,7 @@ export function openPointInTime(
   const { location, store, only } = splitPath(path)
   return BackupReader.use(location, { identityFiles, log }, async (reader) => {
     if (store !== undefined && !isTargetAfter(store, reader.files, options))
-      return openStoredSnapshot(reader, store, options)
+      return openStoredSnapshot(reader, store, options, log)
     const found = await (store === undefined
       ? findMergedTimelines(reader, only)
       : timelinesWith(store, reader))

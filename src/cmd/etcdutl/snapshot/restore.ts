@@ -1,5 +1,7 @@
 import { existsSync, readdirSync } from 'node:fs'
+import type { LargeBytes } from '../../../base/bytes/large-bytes.js'
 import { idToHex, logIndex, type MemberId, NO_MEMBER, term } from '../../../base/ids.js'
+import { runAtOnce } from '../../../base/scheduling/sliced-work.js'
 import { CLUSTER_VERSION_PATH, MEMBERS_PATH, REMOVED_MEMBERS_PATH } from '../../../base/v2/paths.js'
 import { CommandFailure, EXIT } from '../../../cli/command-failure.js'
 import { checkInitialCluster, parseUrlsByName } from '../../../config/urls/initial-cluster.js'
@@ -20,6 +22,7 @@ import {
   markedRevision,
 } from '../../../server/datadir/revision-limit.js'
 import { removeAbandonedStartLocks } from '../../../server/startup/start-lock.js'
+import { V2_BUCKET } from '../../../store/backend/v2-bucket.js'
 import { WalMetadata } from '../../../wire/disk-messages.js'
 import { ConfState } from '../../../wire/raftpb.js'
 import type { StoreAccess } from '../backend/file-lock.js'
@@ -36,6 +39,7 @@ import {
 import { makeDataDirectory, removeIncomplete } from '../datadir/new-directory.js'
 import { writeDatabase, writeMemberLog } from '../datadir/write-files.js'
 import { type Changes, changesBackTo } from './past-revision.js'
+import { savedContent } from './saved-content.js'
 import { assertMatchesName, verifySnapshotSum } from './snapshot-file.js'
 
 export interface RestoreOptions {
@@ -186,7 +190,7 @@ async function changesFor(
 }
 
 /** The v2 store without the members and version of the old cluster. */
-function keysOfV2(state: Uint8Array | undefined): V2Store {
+function keysOfV2(state: LargeBytes | undefined): V2Store {
   const tree = new V2Store()
   if (state === undefined) return tree
   const recovered = tree.recover(state)
@@ -209,13 +213,14 @@ async function writeLog(
   const voters: readonly MemberId[] = members.map(({ id }) => id)
   const [commit, first] = [logIndex(members.length), term(1)]
   const confState = ConfState.create({ voters: [...voters] })
+  const data = runAtOnce(tree.freeze().encode())
   await writeMemberLog(
     { snapDir: snapPath(options.dataDir), walDir: options.walDir, log },
     {
       metadata: WalMetadata.encode({ NodeID: own, ClusterID: membership.clusterId }),
       entries: bootstrapEntries(members),
       hardState: { term: first, vote: voters[0] ?? NO_MEMBER, commit },
-      snapshot: { data: tree.saveNoCopy(), metadata: { confState, index: commit, term: first } },
+      snapshot: { data, metadata: { confState, index: commit, term: first } },
     },
   )
 }
@@ -224,7 +229,7 @@ async function writeLog(
 export interface RestoredContent {
   readonly store: StoredRows
   /** The v2 store in snapshot format, if there is one. */
-  readonly v2State: Uint8Array | undefined
+  readonly v2State: LargeBytes | undefined
   /** Drops changes after this revision; 0 keeps all. */
   readonly toRevision: number
 }
@@ -233,12 +238,12 @@ async function openSnapshotFile(
   options: RestoreOptions,
   access: StoreAccess,
 ): Promise<RestoredContent> {
-  const { path, skipsHashCheck, toRevision } = options
+  const { path, skipsHashCheck } = options
   if (!skipsHashCheck) {
     await verifySnapshotSum(path)
     assertMatchesName(path, path)
   }
-  return { store: await openDatabase(path, access), v2State: undefined, toRevision }
+  return savedContent(await openDatabase(path, access), options, access.log)
 }
 
 async function writeRestored(
@@ -250,13 +255,15 @@ async function writeRestored(
   const tree = keysOfV2(v2State)
   const changes = await changesFor(store, membership, { ...options, toRevision }, log)
   makeDurableDirectory(nodeDisk, snapPath(options.dataDir))
-  await writeDatabase(databasePath(options.dataDir), changedBuckets(store, changes))
+  // The v2 store goes into the snapshot file. A copy in the backend would become outdated.
+  const buckets = changedBuckets(store, changes).filter(({ name }) => name !== V2_BUCKET)
+  await writeDatabase(databasePath(options.dataDir), buckets)
   await writeLog(options, { membership, tree }, log)
 }
 
 /**
- * Creates the data directory of one member of a new cluster. Keys, leases, users and revisions come
- * from the snapshot, and the members from `--initial-cluster`. Both etcd and this project can start
+ * Creates the data directory of one member of a new cluster. Keys, leases, users, revisions and v2
+ * data come from the snapshot, and the members from `--initial-cluster`. Both etcd and this project can start
  * from it. The directory appears atomically, once everything is written.
  */
 export async function restoreSnapshot(

@@ -5,6 +5,7 @@ import { ClientVersionCounts } from '../../../../src/api/v3/client-version-count
 import { ResponseMemoryBudget } from '../../../../src/api/v3/kv/response-memory-budget.js'
 import { snapshotMethod } from '../../../../src/api/v3/maintenance/snapshot-method.js'
 import type { ServiceContext } from '../../../../src/api/v3/method.js'
+import { V2Store } from '../../../../src/core/v2store/store.js'
 import type { DatabaseFile } from '../../../../src/ports/key-value-engine.js'
 import { SnapshotResponse } from '../../../../src/wire/rpc.js'
 import { OPEN_ACCESS } from '../open-access.js'
@@ -26,7 +27,7 @@ function begin() {
   const beginWork = () => () => undefined
   const membership = { version: { major: 3, minor: 7, patch: 0, preRelease: '' } }
   const state = { isServing: true, leaderId: 1n, isLearner: false }
-  const member = { ...state, auth, backend, beginWork, membership }
+  const member = { ...state, auth, backend, beginWork, membership, state: { v2: new V2Store() } }
   const context = {
     member,
     access: OPEN_ACCESS,

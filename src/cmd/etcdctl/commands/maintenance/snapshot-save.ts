@@ -2,8 +2,11 @@ import type { FileHandle } from 'node:fs/promises'
 import { humanSize } from '../../../../base/format/human-size.js'
 import { badArguments, CommandFailure, EXIT, goFailure } from '../../../../cli/command-failure.js'
 import { progressLine } from '../../../../cli/progress-line.js'
+import type { CallOptions } from '../../../../client/calls.js'
+import type { EtcdClient } from '../../../../client/client.js'
 import { ClientError } from '../../../../client/client-error.js'
 import { METHODS } from '../../../../client/methods.js'
+import type { SnapshotResponse } from '../../../../wire/rpc.js'
 import type { Session } from '../../session/session.js'
 
 /** A snapshot consists of whole pages, followed by their SHA-256. */
@@ -50,6 +53,36 @@ export async function saveSnapshot(session: Session): Promise<void> {
   session.console.out(`Snapshot saved at ${path}\n${from}`)
 }
 
+/**
+ * The chunks of a snapshot. If the member asks for a v2 user, which it does before the first chunk,
+ * the call is repeated with the credentials of `--user`.
+ */
+async function* responsesOf(
+  session: Session,
+  client: EtcdClient,
+  options: CallOptions,
+): AsyncGenerator<SnapshotResponse> {
+  let hasBegun = false
+  async function* call(given: CallOptions): AsyncGenerator<SnapshotResponse> {
+    const stream = client.stream(METHODS.snapshot, given)
+    await stream.send({})
+    await stream.end()
+    for await (const response of stream.responses) {
+      hasBegun = true
+      yield response
+    }
+  }
+  try {
+    yield* call(options)
+  } catch (error) {
+    const { user, password } = await session.settings()
+    if (hasBegun || user === undefined || ClientError.from(error).code !== 'SNAPSHOT_NEEDS_ROOT')
+      throw error
+    const token = `Basic ${Buffer.from(`${user}:${password}`).toString('base64')}`
+    yield* call({ ...options, metadata: { token } })
+  }
+}
+
 /** Returns the server's version, which is empty before etcd 3.6. */
 async function download(
   session: Session,
@@ -67,13 +100,11 @@ async function download(
     // A large snapshot takes long, so only an explicit --command-timeout applies.
     const { flags } = session
     const timeoutMs = flags.isGiven('command-timeout') ? flags.number('command-timeout') : undefined
-    const stream = client.stream(METHODS.snapshot, timeoutMs === undefined ? {} : { timeoutMs })
+    const responses = responsesOf(session, client, timeoutMs === undefined ? {} : { timeoutMs })
     session.log('info', 'fetching snapshot', { endpoint })
-    await stream.send({})
-    await stream.end()
     let bytes = 0
     let from = ''
-    for await (const { blob, remainingBytes, version } of stream.responses) {
+    for await (const { blob, remainingBytes, version } of responses) {
       // Unlike `write`, `writeFile` does not return after a partial write on a full disk.
       await handle.writeFile(blob).catch((error: unknown) => {
         throw failed(goFailure('write', file, error).message, error)

@@ -1,0 +1,68 @@
+/** What a single snapshot file contributes to a restore. */
+import { readdirSync } from 'node:fs'
+import { basename, dirname } from 'node:path'
+import { BackupReader } from '../../../backup/backup-reader.js'
+import { groupBackupFiles, positionOf } from '../../../backup/file-names.js'
+import type { Log } from '../../../ports/log.js'
+import { V2_BUCKET, v2StateOfDatabase } from '../../../store/backend/v2-bucket.js'
+import type { OpenedDatabase } from '../backend/open-backend.js'
+import type { RestoredContent, RestoreOptions } from './restore.js'
+
+/**
+ * The content of `store`, which is the snapshot at `options.path`. Closes the store if it throws.
+ * `reader` has the snapshot's location, if that is open already.
+ */
+export async function savedContent(
+  store: OpenedDatabase,
+  options: RestoreOptions,
+  log: Log,
+  reader?: { readonly location: BackupReader; readonly name: string },
+): Promise<RestoredContent> {
+  const { path, toRevision } = options
+  try {
+    const v2State =
+      v2StateOfDatabase(store.file) ??
+      (await (reader === undefined
+        ? v2StateBeside(options, log)
+        : v2StateOfPosition(reader.location, reader.name, log)))
+    if (v2State === undefined && store.buckets.includes(V2_BUCKET))
+      log.warn('ignoring outdated v2 data that another program copied into this file', { path })
+    return { store, v2State, toRevision }
+  } catch (error) {
+    await store.close()
+    throw error
+  }
+}
+
+/** In the automatic backups of 1.x, only the position file has the v2 store. */
+async function v2StateOfPosition(
+  reader: BackupReader,
+  name: string,
+  log: Log,
+): Promise<Uint8Array | undefined> {
+  const position = positionOf(name, reader.files)
+  if (position === undefined) return undefined
+  const snapshot = await reader.position(position)
+  if (snapshot === undefined) {
+    log.warn('if a release before 2.0.0 saved this snapshot, its v2 data is not restored', {
+      error: reader.unusable.get(position.name),
+    })
+  }
+  return snapshot?.data
+}
+
+async function v2StateBeside(
+  { path, identityFiles }: RestoreOptions,
+  log: Log,
+): Promise<Uint8Array | undefined> {
+  const [directory, name] = [dirname(path), basename(path)]
+  try {
+    if (positionOf(name, groupBackupFiles(readdirSync(directory))) === undefined) return undefined
+  } catch {
+    // Permission to read the file is enough for a restore.
+    return undefined
+  }
+  return BackupReader.use(directory, { identityFiles, log }, (reader) =>
+    v2StateOfPosition(reader, name, log),
+  )
+}
