@@ -1,4 +1,4 @@
-/** A marker file among the backups that records when one of them was last restored. */
+/** Marker files among the backups that record when they were last restored, and at which revision. */
 
 import type { BackupTarget } from './backup-target.js'
 import { textFile } from './checksum.js'
@@ -27,4 +27,36 @@ export async function writeRestoreMarker(target: BackupTarget, nowMs: number): P
   } catch {
     // Only the newest marker counts.
   }
+}
+
+/** A member that was restored from a location with a revision bump. The ids are in hex. */
+export interface RestoredMember {
+  readonly clusterId: string
+  readonly memberId: string
+  readonly revision: number
+}
+
+const MEMBER_MARKER = /^restored-member-([0-9a-f]+)-([0-9a-f]+)-(\d{1,16})$/
+
+const memberMarker = ({ clusterId, memberId, revision }: RestoredMember): string =>
+  `restored-member-${clusterId}-${memberId}-${revision}`
+
+/** The members with the highest revisions that were restored from a location. */
+export async function restoredMembers(target: BackupTarget): Promise<readonly RestoredMember[]> {
+  const names = await target.list(undefined, (name) => MEMBER_MARKER.test(name))
+  return names.map((name) => {
+    const [, clusterId = '', memberId = '', revision] = MEMBER_MARKER.exec(name) ?? []
+    return { clusterId, memberId, revision: Number(revision) }
+  })
+}
+
+/** Records a restored member, and removes the records of lower revisions if that is allowed. */
+export async function recordRestoredMember(
+  target: BackupTarget,
+  member: RestoredMember,
+): Promise<void> {
+  const lower = (await restoredMembers(target)).filter(({ revision }) => revision < member.revision)
+  const content = textFile('a member was restored from these backups, at this revision\n')
+  await target.write(memberMarker(member), content, new AbortController().signal)
+  for (const one of lower) await target.remove(memberMarker(one)).catch(() => undefined)
 }

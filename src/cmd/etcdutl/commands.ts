@@ -297,7 +297,7 @@ const rescue: Command<Run> = {
       name: 'bump-revision',
       type: 'uint',
       default: '0',
-      help: 'How much to increase the revision, so that lost revisions are not reused',
+      help: 'How much to increase the revision (default: enough that no revision is reused)',
     },
     identityFile,
   ],

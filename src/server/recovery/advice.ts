@@ -3,7 +3,6 @@ import { resolve } from 'node:path'
 import { shellWord } from '../../base/format/shell-word.js'
 import type { MemberId } from '../../base/ids.js'
 import { REPLACE_MEMBER_HINT } from '../../base/replace-member-hint.js'
-import { ADVISED_REVISION_BUMP } from '../../base/revision-bump.js'
 import type { ServerConfig } from '../../config/server-config.js'
 import { urlTexts } from '../../config/urls/server-url.js'
 import { asConfChangeV2, decodeConfChange } from '../../core/raft/confchange/conf-change.js'
@@ -22,7 +21,6 @@ export function rescue(config: RescueConfig): Advice {
   const { name, dataDir, walDir, initialAdvertisePeerUrls: urls } = config
   const isDefaultWal = resolve(walDir) === resolve(memberPath(config, 'wal'))
   const words = [isDefaultWal ? dataDir : `${dataDir}:${walDir}`, '--data-dir', 'NEW-DIR']
-  words.push('--bump-revision', ADVISED_REVISION_BUMP)
   if (name !== undefined) words.push('--name', name)
   if (urls !== undefined) words.push('--initial-advertise-peer-urls', urlTexts(urls).join(','))
   const text =

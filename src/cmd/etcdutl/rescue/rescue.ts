@@ -9,7 +9,6 @@ import { failureText } from '../../../base/failure-text.js'
 import { positional, shellCommand, shellWord } from '../../../base/format/shell-word.js'
 import { visibleText } from '../../../base/format/visible-text.js'
 import { idToHex } from '../../../base/ids.js'
-import { ADVISED_REVISION_BUMP } from '../../../base/revision-bump.js'
 import { CommandFailure, EXIT } from '../../../cli/command-failure.js'
 import { outputFormatOf } from '../../../cli/output-format.js'
 import type { ParsedArgs } from '../../../cli/parse-args.js'
@@ -81,7 +80,7 @@ async function prepare(
       skipsHashCheck: true,
       memoryMapBytes: 0,
       toRevision: 0,
-      bumpRevision: values.number('bump-revision'),
+      bumpRevision: values.isGiven('bump-revision') ? values.number('bump-revision') : 'automatic',
     },
     tools,
     openWholeState(sources, loss),
@@ -114,7 +113,7 @@ const CLUSTER_FLAGS = [
   'bump-revision',
 ]
 
-/** The same command with a revision bump, and an unused `--data-dir` next to the newest one. */
+/** The same command with an unused `--data-dir` next to the newest one. */
 function rescueCommandOf(
   { values }: ParsedArgs,
   newest: Survivor,
@@ -127,7 +126,6 @@ function rescueCommandOf(
   const flags = [
     ['--data-dir', dataDir],
     ...given.map((name) => [`--${name}`, String(values.valueOf(name))]),
-    values.isGiven('bump-revision') ? [] : ['--bump-revision', ADVISED_REVISION_BUMP],
     ...values.list('identity-file').map((path) => ['--identity-file', path]),
   ]
   return shellCommand(['etcdutl', 'rescue', ...flags.flat(), ...positional(...words)])

@@ -1,4 +1,5 @@
 import { existsSync, readdirSync } from 'node:fs'
+import type { RestoredMember } from '../../../backup/restore-marker.js'
 import type { LargeBytes } from '../../../base/bytes/large-bytes.js'
 import { idToHex, logIndex, type MemberId, NO_MEMBER, term } from '../../../base/ids.js'
 import { runAtOnce } from '../../../base/scheduling/sliced-work.js'
@@ -38,6 +39,7 @@ import {
 } from '../backend/stored-rows.js'
 import { makeDataDirectory, removeIncomplete } from '../datadir/new-directory.js'
 import { writeDatabase, writeMemberLog } from '../datadir/write-files.js'
+import { automaticRevision } from './automatic-bump.js'
 import { type Changes, changesBackTo } from './past-revision.js'
 import { savedContent } from './saved-content.js'
 import { assertMatchesName, verifySnapshotSum } from './snapshot-file.js'
@@ -52,8 +54,10 @@ export interface RestoreOptions {
   readonly token: string
   readonly skipsHashCheck: boolean
   readonly memoryMapBytes: number
-  /** Number of revisions to skip and mark as compacted; 0 for none. */
-  readonly bumpRevision: number
+  /** Number of revisions to skip and mark as compacted; 0 for none. See `automaticRevision`. */
+  readonly bumpRevision: number | 'automatic'
+  /** The earlier restores from the same backup location. */
+  readonly earlierRestores?: readonly RestoredMember[]
   /** Drops changes after this revision; 0 keeps all. */
   readonly toRevision: number
   /** Drops changes after this time; undefined keeps all. */
@@ -126,16 +130,28 @@ async function compactedRevision(store: StoredRows, path: string): Promise<numbe
   return compacted
 }
 
-/** Raises the revision, so that clients never see a lower one than before the restore. */
-async function bumped(
+const idsOf = (membership: Membership, name: string): Omit<RestoredMember, 'revision'> => ({
+  clusterId: idToHex(membership.clusterId),
+  memberId: idToHex(membership.memberByName(name)?.id ?? NO_MEMBER),
+})
+
+/** The first revision of the new cluster; undefined if it stays that of the backend. */
+async function bumpedRevision(
   store: StoredRows,
-  { by, compacted }: { readonly by: number; readonly compacted: number },
+  membership: Membership,
+  { bumpRevision, earlierRestores: earlier = [], name, path }: RestoreOptions,
   log: Log,
-): Promise<Changes> {
+): Promise<number | undefined> {
+  const compacted = await compactedRevision(store, path)
+  if (bumpRevision === 0) return undefined
   // A compaction may have removed the newest rows, if they were deletions.
   let latest = compacted
   for await (const { key } of store.rows('key')) latest = Math.max(latest, counterOf(key))
-  const revision = latest + by
+  const cluster = { ...idsOf(membership, name), memberCount: membership.members().length }
+  const revision =
+    bumpRevision === 'automatic'
+      ? automaticRevision({ ...cluster, latest, earlier, nowMs: Date.now() })
+      : latest + bumpRevision
   if (revision > BUMPED_REVISION_MAX) {
     throw new CommandFailure(
       `--bump-revision is too large: the revision is ${latest} and can be raised to at most ` +
@@ -146,10 +162,15 @@ async function bumped(
   }
   log.info('bumping latest revision', {
     'latest-revision': latest,
-    'bump-amount': by,
+    'bump-amount': revision - latest,
     'new-latest-revision': revision,
   })
   log.info('marking revision compacted', { revision })
+  return revision
+}
+
+/** Changes that raise the revision, and mark all earlier ones as compacted. */
+function changesUpTo(revision: number): Changes {
   const row = { key: revisionBytes(revision), value: new Uint8Array(0) }
   return {
     key: { puts: [row] },
@@ -158,17 +179,11 @@ async function bumped(
 }
 
 /** Changes that adapt the saved backend to the new cluster. */
-async function changesFor(
-  store: StoredRows,
+function changesFor(
   membership: Membership,
-  options: RestoreOptions,
-  log: Log,
-): Promise<ReadonlyMap<string, BucketChange>> {
-  const { bumpRevision, toRevision } = options
+  { past, bump }: { readonly past: Changes; readonly bump: Changes },
+): ReadonlyMap<string, BucketChange> {
   const members = membership.members()
-  const compacted = await compactedRevision(store, options.path)
-  const past = toRevision > 0 ? await changesBackTo(store, toRevision, log) : {}
-  const bump = bumpRevision > 0 ? await bumped(store, { by: bumpRevision, compacted }, log) : {}
   const position = [
     textRow('consistent_index', counterBytes(members.length)),
     textRow('term', counterBytes(1)),
@@ -246,25 +261,33 @@ async function openSnapshotFile(
   return savedContent(await openDatabase(path, access), options, access.log)
 }
 
+/** Resolves to the bumped revision, if there is one. */
 async function writeRestored(
   { store, v2State, toRevision }: RestoredContent,
   membership: Membership,
   options: RestoreOptions,
   log: Log,
-): Promise<void> {
+): Promise<number | undefined> {
   const tree = keysOfV2(v2State)
-  const changes = await changesFor(store, membership, { ...options, toRevision }, log)
+  const revision = await bumpedRevision(store, membership, options, log)
+  const past = toRevision > 0 ? await changesBackTo(store, toRevision, log) : {}
+  const changes = changesFor(membership, {
+    past,
+    bump: revision === undefined ? {} : changesUpTo(revision),
+  })
   makeDurableDirectory(nodeDisk, snapPath(options.dataDir))
   // The v2 store goes into the snapshot file. A copy in the backend would become outdated.
   const buckets = changedBuckets(store, changes).filter(({ name }) => name !== V2_BUCKET)
   await writeDatabase(databasePath(options.dataDir), buckets)
   await writeLog(options, { membership, tree }, log)
+  return revision
 }
 
 /**
  * Creates the data directory of one member of a new cluster. Keys, leases, users, revisions and v2
  * data come from the snapshot, and the members from `--initial-cluster`. Both etcd and this project can start
- * from it. The directory appears atomically, once everything is written.
+ * from it. The directory appears atomically, once everything is written. Resolves to the member if
+ * its revision was bumped.
  */
 export async function restoreSnapshot(
   options: RestoreOptions,
@@ -273,7 +296,7 @@ export async function restoreSnapshot(
     options: RestoreOptions,
     access: StoreAccess,
   ) => Promise<RestoredContent> = openSnapshotFile,
-): Promise<void> {
+): Promise<RestoredMember | undefined> {
   const { log } = access
   const membership = await membershipOf(options, log)
   assertFree(options)
@@ -285,10 +308,10 @@ export async function restoreSnapshot(
     'initial-memory-map-size': options.memoryMapBytes,
   }
   log.info('restoring snapshot', fields)
-  await makeDataDirectory(options, async (paths) => {
+  const revision = await makeDataDirectory(options, async (paths) => {
     const content = await open({ ...options, dataDir: paths.dataDir }, access)
     try {
-      await writeRestored(content, membership, { ...options, ...paths }, log)
+      return await writeRestored(content, membership, { ...options, ...paths }, log)
     } finally {
       await content.store.close()
     }
@@ -302,4 +325,5 @@ export async function restoreSnapshot(
       'added-peer-is-learner': false,
     })
   log.info('restored snapshot', fields)
+  return revision === undefined ? undefined : { ...idsOf(membership, options.name), revision }
 }

@@ -1,8 +1,14 @@
 /** Handlers for the commands that work on snapshot files. */
 
 import { isDirectory, splitPath } from '../../../backup/backup-reader.js'
+import type { BackupTarget } from '../../../backup/backup-target.js'
 import { isObjectStore, openTarget } from '../../../backup/open-target.js'
-import { writeRestoreMarker } from '../../../backup/restore-marker.js'
+import {
+  type RestoredMember,
+  recordRestoredMember,
+  restoredMembers,
+  writeRestoreMarker,
+} from '../../../backup/restore-marker.js'
 import { failureText } from '../../../base/failure-text.js'
 import { humanSize } from '../../../base/format/human-size.js'
 import { CommandFailure, EXIT } from '../../../cli/command-failure.js'
@@ -125,6 +131,12 @@ export async function restore(
   const toTimeMs = timeOf(upTo, tools.log)
   const toRevision = upTo.revision
   const openFile = isEncodedFile(path) ? openEncodedSnapshot : undefined
+  const hasTarget = toRevision > 0 || toTimeMs !== undefined
+  const usesBackupSet = needsBackupSet(path, { toRevision, toTimeMs })
+  // etcd's tool may restore the other members from a plain file, and must get the same revision.
+  const isPlainFile = !hasTarget && (!usesBackupSet || splitPath(path).store !== undefined)
+  const isAutomatic = !isPlainFile && !values.isGiven('bump-revision')
+  const earlierRestores = isAutomatic ? await inLocation(path, restoredMembers).catch(() => []) : []
   const options: RestoreOptions = {
     path,
     name,
@@ -135,16 +147,15 @@ export async function restore(
     token: values.text('initial-cluster-token'),
     skipsHashCheck: values.isOn('skip-hash-check'),
     memoryMapBytes: values.number('initial-memory-map-size'),
-    bumpRevision,
+    bumpRevision: isAutomatic ? 'automatic' : bumpRevision,
+    earlierRestores: earlierRestores ?? [],
     toRevision,
     toTimeMs,
     ...backupOptions,
   }
-  const open = needsBackupSet(path, options) ? openPointInTime : openFile
-  await restoreSnapshot(options, tools, open)
-  await recordRestore(path, tools.log)
-  if (toRevision === 0 && toTimeMs === undefined)
-    await warnOfNewerBackups(options, repeatedFlags(read, options), tools.log)
+  const open = usesBackupSet ? openPointInTime : openFile
+  await recordRestore(path, tools.log, await restoreSnapshot(options, tools, open))
+  if (!hasTarget) await warnOfNewerBackups(options, repeatedFlags(read, options), tools.log)
 }
 
 /** The flags that describe the new member. */
@@ -161,13 +172,13 @@ const MEMBER_FLAGS = [
 /** The flags with which a restore from another source creates the same member. */
 const repeatedFlags = (
   { values }: ParsedArgs,
-  { bumpRevision, identityFiles = [] }: RestoreOptions,
+  { identityFiles = [] }: RestoreOptions,
 ): readonly string[] => [
   ...MEMBER_FLAGS.filter((name) => values.isGiven(name)).flatMap((name) => [
     `--${name}`,
     String(values.valueOf(name)),
   ]),
-  ...(bumpRevision > 0 ? ['--mark-compacted'] : []),
+  ...(values.isOn('mark-compacted') ? ['--mark-compacted'] : []),
   ...identityFiles.flatMap((path) => ['--identity-file', path]),
 ]
 
@@ -197,18 +208,29 @@ export async function list(read: ParsedArgs, { terminal, log }: CommandContext):
   await recordRestore(path, log)
 }
 
-/** Records that a member's automatic backups were restored, which `etcdctl doctor` checks. */
-async function recordRestore(path: string, log: Log): Promise<void> {
+/** Runs `work` on the backup location of a path; undefined if the path is not in one. */
+async function inLocation<Result>(
+  path: string,
+  work: (target: BackupTarget) => Promise<Result>,
+): Promise<Result | undefined> {
   const { location, store, only } = splitPath(path)
   if (!isDirectory(path) && !isObjectStore(path) && store === undefined && only === undefined)
-    return
+    return undefined
+  const target = await openTarget(location)
   try {
-    const target = await openTarget(location)
-    try {
+    return await work(target)
+  } finally {
+    target.close()
+  }
+}
+
+/** Records that a member's automatic backups were restored, for `etcdctl doctor` and later restores. */
+async function recordRestore(path: string, log: Log, member?: RestoredMember): Promise<void> {
+  try {
+    await inLocation(path, async (target) => {
       await writeRestoreMarker(target, Date.now())
-    } finally {
-      target.close()
-    }
+      if (member !== undefined) await recordRestoredMember(target, member)
+    })
   } catch (error) {
     // Read-only access to the backups must be enough for a restore.
     log.info('could not record the restore in the backup location', { error: failureText(error) })
