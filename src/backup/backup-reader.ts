@@ -50,6 +50,13 @@ export function splitPath(path: string): BackupSelection {
   return isStore ? { location, store: name } : { location, only }
 }
 
+/** The reverse of `splitPath`. */
+export function pathInLocation(location: string, selection: NamePrefix | string): string {
+  const [address = '', query] = isObjectStore(location) ? location.split('?', 2) : [location]
+  const name = typeof selection === 'string' ? selection : formatNamePrefix(selection)
+  return `${address.replace(/\/+$/, '')}/${name}${query === undefined ? '' : `?${query}`}`
+}
+
 interface ReaderOptions {
   readonly identityFiles?: readonly string[] | undefined
   readonly log: Log
@@ -116,10 +123,7 @@ export class BackupReader {
 
   /** The path that names a file of the location, or selects a member or chain. */
   pathOf(selection: NamePrefix | string): string {
-    const { location } = this
-    const [address = '', query] = isObjectStore(location) ? location.split('?', 2) : [location]
-    const name = typeof selection === 'string' ? selection : formatNamePrefix(selection)
-    return `${address.replace(/\/+$/, '')}/${name}${query === undefined ? '' : `?${query}`}`
+    return pathInLocation(this.location, selection)
   }
 
   /** The content of a start file. Like the other reads, undefined if the file is unusable. */

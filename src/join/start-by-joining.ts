@@ -43,10 +43,14 @@ export interface JoiningStart {
 
 /** The steps of a first start. They reject with a message for the operator. */
 export interface Joining {
-  /** Resolves to the id of the cluster that this member bootstraps; undefined = it joins one. */
+  /**
+   * Resolves to the id of the cluster that this member bootstraps; undefined = it joins one.
+   * `beforeReady` can prevent a bootstrap by throwing.
+   */
   readonly decideBootstrap: (
     initial: Membership,
     own: ClusterMember,
+    beforeReady?: () => void,
   ) => Promise<ClusterId | undefined>
   /** Adds this member to the running cluster. Nothing is written under its id yet. */
   readonly join: () => Promise<MemberSlot>
@@ -67,7 +71,7 @@ interface JoinContext extends JoiningStart {
 export function createJoining(start: JoiningStart, ports: JoinPorts): Joining {
   const context = { ...start, ports }
   return {
-    decideBootstrap: (initial, own) => decideBootstrap(context, initial, own),
+    decideBootstrap: (...given) => decideBootstrap(context, ...given),
     join: () => startByJoining(context),
     awaitReplaceable: (known, wait) => whenReplaceable(context, known, wait),
     findMembers: (clusterId) => findMembers(context, clusterId),
@@ -154,6 +158,7 @@ async function decideBootstrap(
   start: JoinContext,
   initial: Membership,
   own: ClusterMember,
+  beforeReady?: () => void,
 ): Promise<ClusterId | undefined> {
   const { config, disk, ports } = start
   const plannedId = initial.clusterId
@@ -166,7 +171,10 @@ async function decideBootstrap(
     first: members[0]?.id === own.id ? undefined : members[0],
     drawId: ports.drawClusterId,
     wasReadyFor: readBootstrapMarker(disk, config.dataDir, plannedId),
-    recordReady: (agreedId) => writeBootstrapMarker(disk, config.dataDir, { plannedId, agreedId }),
+    recordReady: (agreedId) => {
+      beforeReady?.()
+      writeBootstrapMarker(disk, config.dataDir, { plannedId, agreedId })
+    },
     publishStatus: (status) => start.publishBootstrapStatus(encodeBootstrapStatus(status)),
     probeMember: (member) => probeInitialMember(member, ports),
     probeJoinUrls: (clientUrls) => probeJoinUrls(start, { peerUrls, clientUrls }),

@@ -61,6 +61,11 @@ interface BootstrapOptions extends WalLocation {
   readonly peerCallers: () => readonly PeerCaller[]
   /** Called once, if a member with `--join` has no entries. */
   readonly beginJoining: (start: JoiningStart) => Promise<Joining>
+  /** Why the backups of this member forbid it to bootstrap a cluster. Absent without backups. */
+  readonly backupsProblem?: (
+    membership: Membership,
+    own: ClusterMember,
+  ) => Promise<string | undefined>
   /** Replaces the request for a peer's member list. The simulator has no sockets. */
   readonly fetchMembers?: typeof fetchMembers
 }
@@ -123,7 +128,7 @@ async function bootstrapOrJoin(
     // A blank WAL with another id is from a join: a bootstrap would reuse that cluster's id.
     if (blank !== undefined && blank.id !== own.id) return resumeJoin(joining, blank)
     // An initial member with a blank WAL had already agreed to bootstrap, and has not voted.
-    const agreedId = blank?.clusterId ?? (await joining.decideBootstrap(initial, own))
+    const agreedId = blank?.clusterId ?? (await decideBootstrap(options, joining, initial, own))
     if (agreedId !== undefined) {
       const stored = { members: initial.members(), removed: [], version: undefined }
       const agreed = new Membership({ clusterId: agreedId, stored })
@@ -137,6 +142,19 @@ async function bootstrapOrJoin(
   const start = joinCluster(options, slot)
   removeMarkers(disk, config.dataDir)
   return start
+}
+
+/** Backups do not keep a member from joining, only from telling the others that it is ready. */
+async function decideBootstrap(
+  options: BootstrapOptions,
+  joining: Joining,
+  initial: Membership,
+  own: ClusterMember,
+): Promise<ClusterId | undefined> {
+  const problem = await options.backupsProblem?.(initial, own)
+  return joining.decideBootstrap(initial, own, () => {
+    if (problem !== undefined) throw new BootstrapError(problem)
+  })
 }
 
 function beginJoining(options: BootstrapOptions, join: JoinConfig): Promise<Joining> {
@@ -227,6 +245,10 @@ async function bootstrap(
   const { config, log } = options
   const own = ownMember(membership, config.name)
   await assertNotBootstrapped(options, { membership, own, token })
+  // With --join, the other members already count on this one.
+  const problem =
+    config.join === undefined ? await options.backupsProblem?.(membership, own) : undefined
+  if (problem !== undefined) throw new BootstrapError(problem)
   const text = formatUrlsByName(new Map([[config.name, config.initialAdvertisePeerUrls]]))
   const discovered = await joinDiscoveredCluster(config, { id: own.id, text }, log)
   if (discovered === undefined) return bootstrapCluster(options, membership, own.id, wal)

@@ -1,4 +1,5 @@
 import { existsSync, readdirSync } from 'node:fs'
+import { dirname } from 'node:path'
 import type { RestoredMember } from '../../../backup/restore-marker.js'
 import type { LargeBytes } from '../../../base/bytes/large-bytes.js'
 import { idToHex, logIndex, type MemberId, NO_MEMBER, term } from '../../../base/ids.js'
@@ -17,6 +18,8 @@ import { V2Store } from '../../../core/v2store/store.js'
 import { makeDurableDirectory } from '../../../member/compose/durable-directory.js'
 import { nodeDisk } from '../../../platform/fs/disk.js'
 import type { Log } from '../../../ports/log.js'
+import { removeEmptyMemberDirectory } from '../../../server/datadir/data-directory.js'
+import { STORE_FORMAT_NAME } from '../../../server/datadir/format-version.js'
 import {
   assertRevisionFits,
   BUMPED_REVISION_MAX,
@@ -99,11 +102,19 @@ async function membershipOf(options: RestoreOptions, log: Log): Promise<Membersh
   return initial.membership
 }
 
+/** Whether `member/` has only what a start creates before it decides to bootstrap or join. */
+function isLeftByFailedStart(dataDir: string): boolean {
+  if (!existsSync(snapPath(dataDir))) return false
+  const names = readdirSync(dirname(snapPath(dataDir))).sort()
+  return names.join() === `${STORE_FORMAT_NAME},snap` && readdirSync(snapPath(dataDir)).length === 0
+}
+
 function assertFree({ dataDir, walDir }: RestoreOptions): void {
   removeIncomplete(dataDir)
   removeAbandonedStartLocks({ disk: nodeDisk, dataDir, walDir })
   let isFree = !existsSync(dataDir)
   try {
+    if (isLeftByFailedStart(dataDir)) removeEmptyMemberDirectory(dataDir)
     // A freshly formatted volume contains `lost+found`.
     isFree ||= readdirSync(dataDir).every((name) => name === 'lost+found')
   } catch {
