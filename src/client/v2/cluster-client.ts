@@ -1,6 +1,7 @@
 /** The v2 API client: fails over between endpoints, and reports errors like Go's client. */
 
 import { type IncomingHttpHeaders, request, STATUS_CODES } from 'node:http'
+import { HIDDEN_HEADER } from '../../base/v2/hidden-keys.js'
 import { type BufferedResponse, sendBuffered } from '../../net/http1/buffered-request.js'
 import { escapePath } from '../../net/http1/request/go-path.js'
 import { isReadMethod, whenConnected } from '../../net/http1/resend.js'
@@ -35,6 +36,8 @@ export interface V2Reply {
   readonly index: number
   /** In hex; '' if the server does not send it. */
   readonly clusterId: string
+  /** Whether the server confirms that a listing includes hidden keys. */
+  readonly hasHiddenKeys?: boolean
 }
 
 /** The server rejected the request. The message is the server's, or that of etcd's client. */
@@ -199,7 +202,8 @@ export class ClusterClient {
       if (status < 300 || status >= 400) {
         const clusterId = String(headers['x-etcd-cluster-id'] ?? '')
         const index = Number(headers['x-etcd-index'] ?? 0)
-        return { status, body: body.toString(), index, clusterId }
+        const hidden = HIDDEN_HEADER.toLowerCase() in headers && { hasHiddenKeys: true }
+        return { status, body: body.toString(), index, clusterId, ...hidden }
       }
       url = redirectOf(headers, url)
     }

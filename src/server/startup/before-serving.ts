@@ -1,5 +1,6 @@
 /** The part of a restored member that the checks and the defragmentation at startup need. */
 
+import { hiddenKeyHint } from '../../base/v2/hidden-keys.js'
 import type { ServerConfig } from '../../config/server-config.js'
 import { applyV2Request } from '../../core/v2store/apply-request.js'
 import type { V2Store } from '../../core/v2store/store.js'
@@ -11,7 +12,7 @@ import { BootstrapError } from '../lifecycle/bootstrap-error.js'
 
 interface PreparedMember extends Pick<Member, 'defragment'> {
   readonly backend: Pick<Member['backend'], 'sizeBytes' | 'inUseBytes'>
-  readonly state: { readonly v2: Pick<Member['state']['v2'], 'holdsOnlyClusterData'> }
+  readonly state: { readonly v2: Pick<Member['state']['v2'], 'firstUserNode'> }
 }
 
 type PrepareConfig = Pick<ServerConfig, 'v2Deprecation' | 'bootstrapDefragmentationBytes'>
@@ -28,7 +29,8 @@ export function checkV2Content(
   hasSnapshot: boolean,
 ): void {
   const stage = config.v2Deprecation
-  if (stage === 'not-yet' || member.state.v2.holdsOnlyClusterData) return
+  const node = member.state.v2.firstUserNode
+  if (stage === 'not-yet' || node === undefined) return
   if (stage === 'write-only-skip-check') {
     log.warn(
       'WARNING: --v2-deprecation=write-only-skip-check is enabled; v2 content detected, but ' +
@@ -37,7 +39,9 @@ export function checkV2Content(
     return
   }
   const found = hasSnapshot ? 'custom content in v2store' : 'v2 WAL'
-  throw new BootstrapError(`detected disallowed ${found} for stage --v2-deprecation=${stage}`)
+  throw new BootstrapError(
+    `detected disallowed ${found} for stage --v2-deprecation=${stage}${hiddenKeyHint(node)}`,
+  )
 }
 
 /**

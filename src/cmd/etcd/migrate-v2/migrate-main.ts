@@ -44,6 +44,7 @@ async function migrate(options: MigrateOptions): Promise<void> {
     const { clusterId, keys } = await target.open(destination)
     if (options.isDryRun) {
       dryRun(destination, found, keys)
+      reportHiddenKeys(snapshot)
       return
     }
     const journal = new Journal(options.statePath, {
@@ -81,6 +82,15 @@ function printAltered(keys: readonly string[]): void {
   }
 }
 
+function reportHiddenKeys({ hasHiddenKeys }: Pick<Pass, 'hasHiddenKeys'>): void {
+  if (hasHiddenKeys) return
+  writeError(
+    'migrate-v2: hidden keys, whose name or directory starts with "_", are NOT copied, because the ' +
+      'source does not list them. Only etcd-server 2.0.0 and later does, and with authentication ' +
+      'only for the root role. Copy each hidden key or directory with its own --prefix\n',
+  )
+}
+
 function dryRun(
   destination: string,
   { items, emptyDirectories, altered }: ReturnType<typeof flattened>,
@@ -114,6 +124,7 @@ async function copy(parts: MigrationParts): Promise<void> {
       `index ${sum.index}, and ${sum.emptyDirectories} empty directories that were left out`,
   )
   printAltered(sum.altered)
+  reportHiddenKeys(sum)
   if (parts.options.follows) await follow(migration, sum)
   else if (!sum.isCaughtUp) {
     throw new Error('the source changes faster than it is copied; continue with --follow')

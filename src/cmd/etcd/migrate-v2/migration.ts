@@ -14,6 +14,8 @@ export interface Pass {
   readonly emptyDirectories: number
   /** Keys that differ from the source, because the v2 API does not return invalid UTF-8. */
   readonly altered: readonly string[]
+  /** False if the source did not list its hidden keys. */
+  readonly hasHiddenKeys: boolean
   /** Number of keys in the source. */
   readonly keys: number
   /** The source index that the target now matches. */
@@ -104,7 +106,15 @@ export class Migration {
       if (second * 1000 < snapshot.readAtMs) this.#leases.delete(second)
     }
     const { items, emptyDirectories, altered } = flattened(this.#parts, snapshot)
-    const changes = changesTowards(items, journal.copied)
+    const { hasHiddenKeys } = snapshot
+    const { prefix } = this.#parts.options
+    const cut = cutOf(this.#parts, snapshot)
+    const isUnlisted = (key: string): boolean =>
+      !hasHiddenKeys && (cut + key).slice(prefix === '/' ? 0 : prefix.length).includes('/_')
+    // An earlier pass may have copied a hidden key from a member that lists them.
+    const changes = changesTowards(items, journal.copied).filter(
+      (change) => change.kind === 'put' || !isUnlisted(change.key),
+    )
     const shown = new Progress(progress, changes.length)
     for (const batch of batchesOf(changes)) {
       await this.#write(batch)
@@ -123,6 +133,7 @@ export class Migration {
       deleted,
       emptyDirectories: emptyDirectories.length,
       altered,
+      hasHiddenKeys,
       keys: items.size,
       index: snapshot.index,
     }

@@ -1,3 +1,4 @@
+import { HIDDEN_PARAMETER } from '../../../base/v2/hidden-keys.js'
 import { tlsDialer } from '../../../client/transport/tls.js'
 import {
   ClusterClient,
@@ -25,12 +26,15 @@ export interface V2Snapshot {
   readonly clusterId: string
   /** When the response arrived, in Unix milliseconds by the local clock. */
   readonly readAtMs: number
+  /** False if the tree may lack hidden keys, because the member did not list them. */
+  readonly hasHiddenKeys: boolean
 }
 
 const READ_TIMEOUT_MS = 120_000
 const ROUNDS_MAX = 20
 const ROUND_PAUSE_MS = 500
 const TEXT_MAX = 300
+const UNAUTHORIZED = 401
 
 /** Reads a v2 tree from any of the given members. */
 export class V2Source {
@@ -51,12 +55,16 @@ export class V2Source {
   /** Reads the whole tree through the leader, so that all acknowledged writes are in it. */
   async read(): Promise<V2Snapshot> {
     const query = { recursive: 'true', quorum: 'true' }
-    const reply = await this.#request({ method: 'GET', path: keyPath(this.#prefix), query })
+    const ask = { method: 'GET', path: keyPath(this.#prefix) } as const
+    let reply = await this.#request({ ...ask, query: { ...query, [HIDDEN_PARAMETER]: 'true' } })
+    // Only the root role may list hidden keys.
+    if (reply.status === UNAUTHORIZED) reply = await this.#request({ ...ask, query })
     const readAtMs = Date.now()
     try {
       const found = readKeys({ ...reply, body: markLost(reply.body) })
+      const { index, clusterId, hasHiddenKeys = false } = reply
       if (found !== undefined)
-        return { root: found.node, index: reply.index, clusterId: reply.clusterId, readAtMs }
+        return { root: found.node, index, clusterId, readAtMs, hasHiddenKeys }
     } catch (thrown) {
       if (thrown instanceof V2Rejection && thrown.code === KEY_NOT_FOUND)
         throw new Error(`the source has no ${this.#prefix}`)

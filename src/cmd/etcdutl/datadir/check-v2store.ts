@@ -1,3 +1,4 @@
+import { hiddenKeyHint } from '../../../base/v2/hidden-keys.js'
 import { CommandFailure, goFailure } from '../../../cli/command-failure.js'
 import { clusterRequestOf } from '../../../core/v2store/apply-request.js'
 import { nodeDisk } from '../../../platform/fs/disk.js'
@@ -32,9 +33,10 @@ export function checkV2Content(paths: {
 
 /** Like `checkV2Content`, for a snapshot and entries in memory. */
 export function assertNoV2Content({ snapshot, entries }: ReadLog): void {
-  const isInStore = !v2StoreOf(snapshot).holdsOnlyClusterData
+  const node = v2StoreOf(snapshot).firstUserNode
+  const isInStore = node !== undefined
   const isInLog = entries.some(isCustom)
-  if (isInStore && isInLog) throw new CommandFailure(IN_BOTH)
-  if (isInStore) throw new CommandFailure(IN_STORE)
+  if (isInStore && isInLog) throw new CommandFailure(IN_BOTH + hiddenKeyHint(node))
+  if (isInStore) throw new CommandFailure(IN_STORE + hiddenKeyHint(node))
   if (isInLog) throw new CommandFailure(IN_LOG)
 }
