@@ -1,4 +1,4 @@
-/** Marker files among the backups that record when they were last restored, and at which revision. */
+/** Marker files that record when backups were last restored, and at which revision. */
 
 import type { BackupTarget } from './backup-target.js'
 import { textFile } from './checksum.js'

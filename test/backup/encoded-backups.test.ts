@@ -78,6 +78,7 @@ async function restore(path: string, ...flags: readonly string[]): Promise<numbe
     path,
     '--data-dir',
     restored,
+    '--bump-revision=0',
     ...flags,
   )
   expect(existsSync(restored)).toBe(code === 0)

@@ -61,7 +61,15 @@ async function restore(from: string, to: string, ...words: readonly string[]) {
   }
   const target = join(directory, to)
   // With a trailing slash, as shell completion adds.
-  const all = ['snapshot', 'restore', from, '--data-dir', `${target}/`, ...words]
+  const all = [
+    'snapshot',
+    'restore',
+    from,
+    '--data-dir',
+    `${target}/`,
+    '--bump-revision=0',
+    ...words,
+  ]
   const code = await runUtl(all, terminal)
   return { code, err: err.replace(/^\d{4}-.*\n/gm, ''), db: join(target, 'member/snap/db'), target }
 }

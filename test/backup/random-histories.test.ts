@@ -224,7 +224,7 @@ function atTime({ snapshots, archivedMs, newest }: Model, timeMs: number): Expec
 async function restore(world: World, path: string, flags: readonly string[], keys = ALL_KEYS) {
   world.serial += 1
   const dataDir = join(world.directory, `restored-${world.serial}`)
-  const words = [path, '--data-dir', dataDir, ...keys, ...flags]
+  const words = [path, '--data-dir', dataDir, '--bump-revision=0', ...keys, ...flags]
   return { dataDir, ...(await etcdutl('snapshot', 'restore', ...words)) }
 }
 

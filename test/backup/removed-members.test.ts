@@ -126,7 +126,16 @@ async function withGap(kind: 'replaced' | 'compacted' | 'corrupt' | 'same member
   }
   const dataDir = join(world.directory, 'restored')
   const restore = (...args: readonly string[]) =>
-    etcdutl('snapshot', 'restore', ...args, '--to-revision', '5', '--data-dir', dataDir)
+    etcdutl(
+      'snapshot',
+      'restore',
+      ...args,
+      '--to-revision',
+      '5',
+      '--bump-revision=0',
+      '--data-dir',
+      dataDir,
+    )
   const revision = async () => {
     const { out } = await etcdutl(
       'snapshot',

@@ -153,7 +153,7 @@ test('a member backs up to S3, and is restored from it', async () => {
       said += text
     },
   }
-  const words = ['snapshot', 'restore', location, '--data-dir', dataDir]
+  const words = ['snapshot', 'restore', location, '--data-dir', dataDir, '--bump-revision=0']
   const code = await runUtl(words, terminal)
   expect(code, said).toBe(0)
   const store = await openDatabase(join(dataDir, 'member/snap/db'))

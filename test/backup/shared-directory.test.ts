@@ -22,15 +22,20 @@ const originOf = (name: string): string =>
 /** Runs a member with the default names until it has saved a backup, and writes its name. */
 async function run(name: string): Promise<void> {
   const before = new Set(stores().map((store) => store.name))
-  const etcd = await Etcd.start({
+  const member = {
     dataDir: join(directory, name),
+    listenClientUrls: ['http://127.0.0.1:0'],
+    listenPeerUrls: ['http://127.0.0.1:0'],
+    initialAdvertisePeerUrls: ['http://localhost:2380'],
+  }
+  // The second member could not bootstrap beside the backups of the first.
+  await (await Etcd.start(member)).stop()
+  const etcd = await Etcd.start({
+    ...member,
     backupDir: saved,
     backupRetention: 1,
     backupInterval: '200ms',
     backupLogInterval: '20ms',
-    listenClientUrls: ['http://127.0.0.1:0'],
-    listenPeerUrls: ['http://127.0.0.1:0'],
-    initialAdvertisePeerUrls: ['http://localhost:2380'],
   })
   await etcd.client().put('whose', name)
   const isNew = () => expect(stores().some((store) => !before.has(store.name))).toBe(true)

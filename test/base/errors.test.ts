@@ -22,6 +22,7 @@ const BESIDE_THE_TABLE: readonly ErrorCode[] = [
   'DISK_FULL',
   'INVITE_MEMBER_ALIVE',
   'RESPONSE_LOST',
+  'SNAPSHOT_NEEDS_ROOT',
 ]
 
 /** Statuses that differ from the table of etcd 3.7. */

@@ -119,7 +119,7 @@ describeWith(['daemon'], `restores (TEST_SEED=${SEED})`, () => {
     await member.stop()
     for (const [at, revision] of [newest, newest - 3, 2 + below(newest - 2)].entries()) {
       const to = join(of.directory, `restored-${at}`)
-      const words = ['snapshot', 'restore', backups, '--data-dir', to]
+      const words = ['snapshot', 'restore', backups, '--data-dir', to, '--bump-revision=0']
       const { code, said } = await utl(...words, '--to-revision', `${revision}`)
       expect(code, said).toBe(0)
       const own = await openLevelDbBackend(dataDir, new MemoryLog())
@@ -155,7 +155,16 @@ describeWith(['daemon'], `restores (TEST_SEED=${SEED})`, () => {
     for (const [at, { time, revision }] of moments.entries()) {
       const to = join(of.directory, `at-${at}`)
       const { code, said } = await utl(
-        ...['snapshot', 'restore', backups, '--data-dir', to, '--to-time', time],
+        ...[
+          'snapshot',
+          'restore',
+          backups,
+          '--data-dir',
+          to,
+          '--to-time',
+          time,
+          '--bump-revision=0',
+        ],
       )
       if (code !== 0) {
         expect(said).toMatch(/use --to-revision instead|the oldest backup in/)

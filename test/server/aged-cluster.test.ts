@@ -108,6 +108,7 @@ test('the revision and the Raft index cross 2^32', async () => {
   const restored = await run(
     ...['snapshot', 'restore', backupDir, '--to-revision', `${BOUNDARY + 1}`, ...identity],
     ...['--data-dir', members.dataDir('d'), '--initial-cluster', ...members.cluster(['d'])],
+    '--bump-revision=0',
   )
   expect(restored).toMatchObject({ code: 0 })
   const d = await members.start('d')

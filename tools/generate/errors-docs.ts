@@ -20,6 +20,8 @@ const V3 = `A client receives the message and the gRPC status. The messages in t
 
 /** The errors that etcd does not have, each with its cause. */
 const NOT_IN_ETCD: Readonly<Partial<Record<ErrorCode, string>>> = {
+  SNAPSHOT_NEEDS_ROOT:
+    'Only v2 authentication is enabled, and the caller of [`snapshot save`](../operate/backup-restore.md#save-a-snapshot) is not a v2 user with the root role.',
   TENANT_LIMIT:
     'A [tenant](../operate/tenants.md) has reached a limit. The actual message names both: `etcdserver: tenant NAME has reached its limit of …`.',
   DISK_FULL:

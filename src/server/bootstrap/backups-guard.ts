@@ -38,14 +38,14 @@ export function backupsProblem(
   const restore =
     members.length === 1
       ? `To restore the backups, stop this member, run "${command}"`
-      : `If other members still have their data, start them, and for this member: ` +
+      : 'If other members still have their data, start them, and for this member: ' +
         `${REPLACE_ADVICE}. Otherwise, to restore the backups, stop all members, move their data ` +
         `directories away, run "${command}" for each member with its own --name, ` +
         '--initial-advertise-peer-urls and directories'
   return (
-    `refusing to bootstrap an empty cluster: ${dataDir} has no data, but --backup-dir has backups ` +
-    `of this member, with a snapshot from ${new Date(timeMs).toISOString()}. Check that the data ` +
-    `volume is mounted. ${restore}, move the old backups away, and start again. To start an empty ` +
-    'cluster instead, move the backups away or set --backup-dir to an empty location'
+    `refusing to bootstrap an empty cluster: ${dataDir} has no data, but --backup-dir has ` +
+    `backups of this member, with a snapshot from ${new Date(timeMs).toISOString()}. Check that ` +
+    `the data volume is mounted. ${restore}, move the old backups away, and start again. To ` +
+    'start an empty cluster instead, move the backups away or set --backup-dir to an empty location'
   )
 }

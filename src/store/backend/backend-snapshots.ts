@@ -67,9 +67,9 @@ export class BackendSnapshots {
   }
 
   /**
-   * Opens the current contents as an etcd database file. With `isTransient`, each part is valid only
-   * until the next is requested. Returns a function that cancels the work; `done` is called even
-   * then.
+   * Opens the current contents as an etcd database file. With `isTransient`, each part is valid
+   * only until the next is requested. Returns a function that cancels the work; `done` is called
+   * even then.
    */
   openDatabaseFile(
     done: CompletionWith<DatabaseFile | undefined>,

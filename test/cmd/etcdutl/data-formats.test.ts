@@ -86,7 +86,7 @@ test.each([1, 2] as const)('all commands read format %i, and keep the format', a
   for (const words of [
     ['export', dataDir, '--to'],
     ['backup', '--data-dir', dataDir, '--backup-dir'],
-    ['rescue', dataDir, '--data-dir'],
+    ['rescue', dataDir, '--bump-revision=0', '--data-dir'],
   ]) {
     const to = newPath()
     await succeed(...words, to)
@@ -122,7 +122,7 @@ test.each([
       .filter((path) => statSync(path).isFile() && !path.endsWith('.tmp'))
       .map((path) => [path, createHash('sha1').update(readFileSync(path)).digest('hex')])
   const [before, to] = [contents(), newPath()]
-  await succeed('rescue', dataDir, '--data-dir', to)
+  await succeed('rescue', dataDir, '--data-dir', to, '--bump-revision=0')
   const status = JSON.parse(await succeed('snapshot', 'status', to, '-w', 'json'))
   expect(status).toMatchObject({ revision: KEYS + 3, totalKey: KEYS })
   expect(contents()).toEqual(before)

@@ -100,7 +100,11 @@ test('a restore can target an earlier revision that the snapshot still has', asy
   }
   expect(await back('3')).toEqual({ code: 0, out: '', err: '' })
   const rows = [...readDatabase(join(directory, 'at-3/member/snap/db')).entries('key')]
-  expect(rows.map(({ key }) => Buffer.from(key).readBigUInt64BE())).toEqual([2n, 3n])
+  expect(rows.map(({ key }) => Buffer.from(key).readBigUInt64BE())).toEqual([
+    2n,
+    3n,
+    expect.toSatisfy((bumped) => bumped > 10n ** 9n),
+  ])
   expect(await back('9')).toMatchObject({
     code: 1,
     err: 'Error: revision 9 is a future revision: the newest is 4\n',

@@ -58,7 +58,7 @@ beforeAll(async () => {
     await post('kv/put', { ...pair('kept', '<kept2>'), lease: 5 })
     await post('kv/put', pair('deleted', '<deleted>'))
   })
-  await run('rescue', at('first'), '--data-dir', at('intact'))
+  await run('rescue', at('first'), '--data-dir', at('intact'), '--bump-revision=0')
   await withMember(at('intact'), async (post) => {
     await post('kv/put', pair('large', '<large>'.padEnd(2000)))
     await post('kv/put', pair('a', '<a1>'))
@@ -109,7 +109,15 @@ function copyWith(...damages: Damage[]): string {
 
 async function rescue(...sources: string[]) {
   const dataDir = at(`rescued${count++}`)
-  const { code, err, out } = await run('rescue', ...sources, '--data-dir', dataDir, '-w', 'json')
+  const { code, err, out } = await run(
+    'rescue',
+    ...sources,
+    '--data-dir',
+    dataDir,
+    '--bump-revision=0',
+    '-w',
+    'json',
+  )
   expect([0, 7], err).toContain(code)
   const loss: { keys: { key: string; state: string }[]; other: { kind: string }[] } =
     JSON.parse(out).loss

@@ -137,7 +137,7 @@ test('directories that were continued separately are not combined, also without 
 test("accepts an etcd directory, and rejects another cluster's or a missing one", async () => {
   const etcd = at('etcd')
   await run('snapshot', 'restore', await savedDatabase(directory), '--data-dir', etcd)
-  const { out } = await run('rescue', etcd, '--data-dir', at('from-etcd'))
+  const { out } = await run('rescue', etcd, '--data-dir', at('from-etcd'), '--bump-revision=0')
   expect(out).toContain('member default, term 1, entry 1, revision 4 with 1 key\n')
   expect((await run('snapshot', 'status', at('from-etcd'))).out).toContain(', 4, 1, ')
   expect((await run('rescue', etcd, at('new'))).err).toContain('belong to different clusters')
@@ -215,7 +215,8 @@ test('without a quorum, the suggested command creates the new cluster', async ()
     ],
     ...['--initial-cluster', peers.join(), '--initial-advertise-peer-urls', 'http://127.0.0.1:1'],
   )
-  expect((await run('rescue', dataDir)).out).toContain(' --bump-revision 1000000000 ')
+  // An explicit amount would replace the automatic one.
+  expect((await run('rescue', dataDir)).out).not.toContain('--bump-revision')
   const { out } = await run('rescue', dataDir, '--bump-revision', '1000')
   expect(out).not.toContain('Restart')
   const [program, ...words] = parseInShell(out.trimEnd().split('\n').at(-1) ?? '').words

@@ -95,7 +95,15 @@ function checkServed(served: Contents, given: Case): string {
 
 async function checkRescue(given: Case): Promise<string> {
   const [rescued, before] = [members.dataDir('rescued'), fingerprint()]
-  const { code, out, err } = await run('rescue', dataDir, '--data-dir', rescued, '-w', 'json')
+  const { code, out, err } = await run(
+    'rescue',
+    dataDir,
+    '--data-dir',
+    rescued,
+    '--bump-revision=0',
+    '-w',
+    'json',
+  )
   expect([0, EXIT_DATA_LOST], err).toContain(code)
   expect(fingerprint()).toEqual(before)
   const served = await contentsOf(await members.start('rescued'))

@@ -195,7 +195,7 @@ export const copyWhileRunning: Fault = async (context) => {
       renameSync(copy.dataDir, source)
       await etcdutl(original, [
         ...['rescue', source, '--data-dir', copy.dataDir, '--name', original.name],
-        ...[...identity, '--initial-advertise-peer-urls', peerUrl],
+        ...[...identity, '--initial-advertise-peer-urls', peerUrl, '--bump-revision=0'],
       ]).catch((error: { code?: number; stdout: string }) => {
         if (error.code !== EXIT.dataLost) throw error
         // Without the latest writes, the copy still has a state that the cluster had.

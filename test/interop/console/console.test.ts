@@ -263,6 +263,28 @@ describeWith(['daemon', 'chromium'], 'the console', () => {
     await see('The history was compacted.')
   })
 
+  test('asks for a v2 user before it saves a snapshot with protected v2 data', async () => {
+    const headers = { authorization: `Basic ${base64('root:pw')}` }
+    const v2 = (method: string, path: string, body = '') =>
+      fetch(`${url()}/v2/auth/${path}`, { method, headers, body })
+    await v2('PUT', 'users/root', '{"user":"root","password":"pw"}')
+    await v2('PUT', 'enable')
+    const known = complaints.length
+    await open('#/maintenance')
+    await press('Download a snapshot')
+    await page.getByLabel('Password').fill('wrong')
+    await press('Download')
+    await see('Wrong password')
+    await page.getByLabel('Password').fill('pw')
+    const downloading = page.waitForEvent('download')
+    await press('Download')
+    expect((await readFile(await (await downloading).path())).includes('/2/users/root')).toBe(true)
+    // The browser logs the rejected requests.
+    expect(complaints.splice(known).filter((text) => !text.includes('403'))).toEqual([])
+    await v2('DELETE', 'enable')
+    await v2('DELETE', 'users/root')
+  })
+
   test('shows the keys of the v2 API', async () => {
     await fetch(`${url()}/v2/keys/folder/old`, {
       method: 'PUT',

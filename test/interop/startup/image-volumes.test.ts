@@ -174,7 +174,7 @@ describeWith(['unshare'], "the image's data directory", () => {
       /warning: \/var\/lib\/etcd\/b.etcd is not on your volume.*\n\/ \/var\/lib\/etcd\/b.etcd$/s,
     ],
     ['data /data etcd; mkdir -p data/member/snap', 'etcd', '/ /data/etcd'],
-    ['volume /etcd-data', 'KUBERNETES_SERVICE_HOST=a entrypoint', /single member without v2 keys/],
+    ['volume /etcd-data', 'KUBERNETES_SERVICE_HOST=a entrypoint', /For a single member, stop/],
     ['volume /etcd-data', 'etcdctl snapshot save a.db; exit', /warning: .* -w \/etcd-data /],
     [
       'volume /bitnami/etcd/data',

@@ -78,6 +78,7 @@ describeWith(['daemon'], 'a member that archives its log', () => {
         backups,
         '--data-dir',
         dataDir,
+        '--bump-revision=0',
         '--to-revision',
         `${at}`,
       ]

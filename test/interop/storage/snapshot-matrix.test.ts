@@ -171,5 +171,53 @@ describeWith(
       },
       600_000,
     )
+
+    test.each([
+      '3.5',
+      '3.6',
+      '3.7',
+    ] as const)('etcd %s restores a snapshot with v2 data, and the copy that it keeps is not restored', async (version) => {
+      const peerUrl = `http://127.0.0.1:${await freePort()}`
+      const save = async (member: MemberProcess, name: string): Promise<string> => {
+        const file = join(directory, `${name}-${version}.db`)
+        await run([clientOf('ours'), '--endpoints', member.clientUrl, 'snapshot', 'save', file])
+        await member.kill()
+        return file
+      }
+      const restore = async (by: Version, file: string): Promise<MemberProcess> => {
+        const own = `v2-${version}-by-${by}`
+        const to = ['--data-dir', join(directory, own, 'data'), '--name', 'n']
+        const urls = ['--initial-cluster', `n=${peerUrl}`, '--initial-advertise-peer-urls', peerUrl]
+        await run([...toolOf(by), 'snapshot', 'restore', file, ...to, ...urls])
+        return start(SERVERS[by], own, peerUrl)
+      }
+      const indexOf = async ({ clientUrl }: MemberProcess): Promise<number> => {
+        const args = ['endpoint', 'status', '-w', 'json']
+        return JSON.parse(await mustEtcdctl({ endpoints: [clientUrl], args }))[0].Status.raftIndex
+      }
+      const write = ({ clientUrl }: MemberProcess) =>
+        mustEtcdctl({ endpoints: [clientUrl], args: ['put', 'k', 'v'] })
+      const ours = await start('ours', `v2-${version}`, peerUrl)
+      await fetch(`${ours.clientUrl}/v2/keys/two?value=2`, { method: 'PUT' })
+      for (let at = 0; at < 6; at += 1) await write(ours)
+      // etcd starts only on data of its own cluster version or an earlier one.
+      const hasVersion = (wanted: string) => async (): Promise<boolean> =>
+        (await (await fetch(`${ours.clientUrl}/version`)).text()).includes(
+          `"etcdcluster":"${wanted}`,
+        )
+      await untilReady('the cluster has a version', hasVersion('3.7'))
+      for (const lower of ['3.6', '3.5'].filter((one) => one >= version)) {
+        await run([clientOf('ours'), '--endpoints', ours.clientUrl, 'downgrade', 'enable', lower])
+        await untilReady(`the cluster version is ${lower}`, hasVersion(lower))
+      }
+      const [index, hash] = [await indexOf(ours), await hashOf(ours)]
+      const etcd = await restore(version, await save(ours, 'with-v2'))
+      expect(await hashOf(etcd)).toBe(hash)
+      // At the same index, only the file's transaction id shows that the copy is outdated.
+      do await write(etcd)
+      while ((await indexOf(etcd)) < index)
+      const back = await restore('ours', await save(etcd, 'carried'))
+      expect((await fetch(`${back.clientUrl}/v2/keys/two`)).status).toBe(404)
+    }, 600_000)
   },
 )

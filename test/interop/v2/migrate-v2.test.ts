@@ -109,6 +109,18 @@ describeWith(['daemon', 'etcd', 'etcdctl'], 'migrate-v2', () => {
     }
   })
 
+  test('copies hidden keys, or says that the source does not list them', async () => {
+    for (const cluster of [ours, debian]) {
+      for (const key of ['plain', '_dir/_key'])
+        await v2(cluster, 'PUT', `/hid/${key}`, { value: 'x' })
+      const run = await migrate(...from(cluster), ...to(cluster), '--prefix', '/hid').ended
+      expect([run.code, run.stderr.includes('are NOT copied')]).toEqual([0, cluster === debian])
+    }
+    await migrate(...from(debian), ...to(debian), '--prefix', '/hid/_dir/_key').ended
+    for (const cluster of [ours, debian])
+      expect(await v3(cluster, '/hid')).toEqual({ '/hid/_dir/_key': 'x', '/hid/plain': 'x' })
+  })
+
   const directions = [
     ['ours', 'ours'],
     ['etcd', 'ours'],
@@ -229,7 +241,7 @@ describeWith(['daemon', 'etcd', 'etcdctl'], 'migrate-v2', () => {
     await ours.ctl(['put', foreign, 'by somebody else'])
     await v2(debian, 'PUT', '/big/late', { value: 'new' })
     const second = await migrate(...words).ended
-    expect(second).toMatchObject({ code: 0, stderr: expect.stringMatching(/ 100 %\n$/) })
+    expect(second).toMatchObject({ code: 0, stderr: expect.stringMatching(/ 100 %\n/) })
     const written = Number(/copied (\d+) keys and deleted 2/.exec(second.stdout)?.[1])
     expect(written).toBeLessThan(KEYS)
 

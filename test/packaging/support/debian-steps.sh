@@ -63,6 +63,7 @@ report 'with other folders' "$(systemctl is-active etcd), $(ls /srv/etcd)"
 
 cat >>/etc/default/etcd <<'END'
 ETCD_DATA_DIR=/srv/etcd/three
+ETCD_BACKUP_DIR=/var/backups/etcd/three
 ETCD_NAME=a
 ETCD_INITIAL_CLUSTER=a=http://localhost:2380,b=http://localhost:22380,c=http://localhost:32380
 END

@@ -54,6 +54,12 @@ test('write-only rejects v2 keys', async () => {
   expect(await prepared({ stage: 'write-only', keys: ['/0/version'] })).toEqual([])
 })
 
+test('write-only rejects a hidden v2 key, and names it', async () => {
+  expect(await prepared({ stage: 'write-only', keys: ['/1/_app/token'] })).toContain(
+    'write-only: the v2 key "/_app" is hidden from listings',
+  )
+})
+
 test('v2 keys cause no message by default, and a warning with write-only-skip-check', async () => {
   expect(await prepared({ keys: ['/1/a'] })).toEqual([])
   expect(await prepared({ stage: 'write-only-skip-check', keys: ['/1/a'] })).toEqual([

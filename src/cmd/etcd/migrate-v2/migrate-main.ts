@@ -85,9 +85,10 @@ function printAltered(keys: readonly string[]): void {
 function reportHiddenKeys({ hasHiddenKeys }: Pick<Pass, 'hasHiddenKeys'>): void {
   if (hasHiddenKeys) return
   writeError(
-    'migrate-v2: hidden keys, whose name or directory starts with "_", are NOT copied, because the ' +
-      'source does not list them. Only etcd-server 2.0.0 and later does, and with authentication ' +
-      'only for the root role. Copy each hidden key or directory with its own --prefix\n',
+    'migrate-v2: hidden keys, whose name or directory starts with "_", are NOT copied, because ' +
+      'the source does not list them. Only etcd-server 2.0.0 and later does, and with ' +
+      'authentication only for the root role. Copy each hidden key or directory with its own ' +
+      '--prefix\n',
   )
 }
 

@@ -24,7 +24,8 @@ import type {
 } from './backup-listing.js'
 import { findMergedTimelines } from './merged-timelines.js'
 import { noTimeline, openStoredSnapshot, openTimeline } from './point-in-time.js'
-import { type RestoredContent, type RestoreOptions, restoreSnapshot } from './restore.js'
+import { type RestoreOptions, restoreSnapshot } from './restore.js'
+import type { RestoredContent } from './saved-content.js'
 import { NoUsableSnapshot, replayTimeline } from './timeline-replay.js'
 import { snapshotsWithoutPosition, type UnplacedFiles } from './unplaced-files.js'
 

@@ -44,7 +44,7 @@ import { makeDataDirectory, removeIncomplete } from '../datadir/new-directory.js
 import { writeDatabase, writeMemberLog } from '../datadir/write-files.js'
 import { automaticRevision } from './automatic-bump.js'
 import { type Changes, changesBackTo } from './past-revision.js'
-import { savedContent } from './saved-content.js'
+import { type RestoredContent, savedContent } from './saved-content.js'
 import { assertMatchesName, verifySnapshotSum } from './snapshot-file.js'
 
 export interface RestoreOptions {
@@ -251,15 +251,6 @@ async function writeLog(
   )
 }
 
-/** The initial state of a new cluster. */
-export interface RestoredContent {
-  readonly store: StoredRows
-  /** The v2 store in snapshot format, if there is one. */
-  readonly v2State: LargeBytes | undefined
-  /** Drops changes after this revision; 0 keeps all. */
-  readonly toRevision: number
-}
-
 async function openSnapshotFile(
   options: RestoreOptions,
   access: StoreAccess,
@@ -296,9 +287,9 @@ async function writeRestored(
 
 /**
  * Creates the data directory of one member of a new cluster. Keys, leases, users, revisions and v2
- * data come from the snapshot, and the members from `--initial-cluster`. Both etcd and this project can start
- * from it. The directory appears atomically, once everything is written. Resolves to the member if
- * its revision was bumped.
+ * data come from the snapshot, and the members from `--initial-cluster`. Both etcd and this
+ * project can start from it. The directory appears atomically, once everything is written. Resolves
+ * to the member if its revision was bumped.
  */
 export async function restoreSnapshot(
   options: RestoreOptions,

@@ -224,7 +224,7 @@ async function inLocation<Result>(
   }
 }
 
-/** Records that a member's automatic backups were restored, for `etcdctl doctor` and later restores. */
+/** Records a restore of automatic backups, for `etcdctl doctor` and for later restores. */
 async function recordRestore(path: string, log: Log, member?: RestoredMember): Promise<void> {
   try {
     await inLocation(path, async (target) => {

@@ -3,10 +3,26 @@ import { readdirSync } from 'node:fs'
 import { basename, dirname } from 'node:path'
 import { BackupReader } from '../../../backup/backup-reader.js'
 import { groupBackupFiles, positionOf } from '../../../backup/file-names.js'
+import type { LargeBytes } from '../../../base/bytes/large-bytes.js'
 import type { Log } from '../../../ports/log.js'
 import { V2_BUCKET, v2StateOfDatabase } from '../../../store/backend/v2-bucket.js'
 import type { OpenedDatabase } from '../backend/open-backend.js'
-import type { RestoredContent, RestoreOptions } from './restore.js'
+import type { StoredRows } from '../backend/stored-rows.js'
+
+/** The initial state of a new cluster. */
+export interface RestoredContent {
+  readonly store: StoredRows
+  /** The v2 store in snapshot format, if there is one. */
+  readonly v2State: LargeBytes | undefined
+  /** Drops changes after this revision; 0 keeps all. */
+  readonly toRevision: number
+}
+
+interface FileOptions {
+  readonly path: string
+  readonly toRevision: number
+  readonly identityFiles?: readonly string[]
+}
 
 /**
  * The content of `store`, which is the snapshot at `options.path`. Closes the store if it throws.
@@ -14,7 +30,7 @@ import type { RestoredContent, RestoreOptions } from './restore.js'
  */
 export async function savedContent(
   store: OpenedDatabase,
-  options: RestoreOptions,
+  options: FileOptions,
   log: Log,
   reader?: { readonly location: BackupReader; readonly name: string },
 ): Promise<RestoredContent> {
@@ -52,7 +68,7 @@ async function v2StateOfPosition(
 }
 
 async function v2StateBeside(
-  { path, identityFiles }: RestoreOptions,
+  { path, identityFiles }: FileOptions,
   log: Log,
 ): Promise<Uint8Array | undefined> {
   const [directory, name] = [dirname(path), basename(path)]

@@ -1,0 +1,261 @@
+// Goal: a snapshot carries the v2 store, only to those who may read it, and every kind of restore
+// brings it back. Method: in-process members, saved by `etcdctl`, and read again after a restore.
+import {
+  cpSync,
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  writeFileSync,
+} from 'node:fs'
+import { join } from 'node:path'
+import { gunzipSync } from 'node:zlib'
+import { afterAll, beforeAll, describe, expect, test } from 'vitest'
+import { groupBackupFiles } from '../../../src/backup/file-names.js'
+import { errors } from '../../../src/base/errors.js'
+import { openDatabase } from '../../../src/cmd/etcdutl/backend/open-backend.js'
+import {
+  changedBuckets,
+  counterBytes,
+  textRow,
+} from '../../../src/cmd/etcdutl/backend/stored-rows.js'
+import { writeDatabase } from '../../../src/cmd/etcdutl/datadir/write-files.js'
+import { Etcd, type EtcdOptions } from '../../../src/server/etcd.js'
+import { BUCKETS } from '../../../src/store/backend/buckets.js'
+import { V2_BUCKET } from '../../../src/store/backend/v2-bucket.js'
+import { etcdutl } from '../../backup/run-etcdutl.js'
+import { until } from '../../support/until.js'
+import { Operator } from '../etcdctl/pasted-command.js'
+import { readDatabase } from './offline.js'
+
+const TMP = join(import.meta.dirname, '../../../.tmp')
+mkdirSync(TMP, { recursive: true })
+const directory = mkdtempSync(join(TMP, 'v2-data-'))
+afterAll(() => rmSync(directory, { recursive: true, force: true }))
+const at = (...names: string[]): string => join(directory, ...names)
+
+/** More than one chunk of the encoding. */
+const LARGE = 'é'.repeat(200_000)
+const KEYS = { early: 'one', '_hidden/late': 'two', a: `a${LARGE}`, b: `b${LARGE}` }
+const basic = (user: string): string => `Basic ${Buffer.from(user).toString('base64')}`
+
+async function using<Result>(
+  name: string,
+  work: (etcd: Etcd) => Promise<Result>,
+  options: EtcdOptions = {},
+): Promise<Result> {
+  const etcd = await Etcd.start({
+    dataDir: at(name),
+    listenClientUrls: ['http://127.0.0.1:0'],
+    listenPeerUrls: ['http://127.0.0.1:0'],
+    initialAdvertisePeerUrls: ['http://localhost:2380'],
+    bcryptCost: 4,
+    ...options,
+  })
+  return work(etcd).finally(() => etcd.stop())
+}
+
+async function put(etcd: Etcd, path: string, body?: string | URLSearchParams): Promise<void> {
+  const headers = { authorization: basic('root:pw') }
+  const response = await fetch(`${etcd.clientUrl}/v2/${path}`, {
+    method: 'PUT',
+    headers,
+    ...(body && { body }),
+  })
+  expect(response.ok, await response.text()).toBe(true)
+}
+const putKey = (etcd: Etcd, key: string, value: string) =>
+  put(etcd, `keys/${key}`, new URLSearchParams({ value }))
+
+const save = (etcd: Etcd, name: string, ...flags: string[]) =>
+  new Operator(['--endpoints', etcd.clientUrl, ...flags]).ctl('snapshot', 'save', at(name))
+
+/** The names of those keys that a member has with the right value. */
+const keysIn = (name: string, options: EtcdOptions = {}): Promise<string[]> =>
+  using(
+    name,
+    async (etcd) => {
+      const found: string[] = []
+      for (const [key, value] of Object.entries(KEYS)) {
+        const headers = { authorization: basic('root:pw') }
+        const response = await fetch(`${etcd.clientUrl}/v2/keys/${key}`, { headers })
+        const { node } = (await response.json()) as { node?: { value: string } }
+        if (node?.value === value) found.push(key)
+      }
+      return found
+    },
+    options,
+  )
+const ALL = Object.keys(KEYS)
+
+async function restore(file: string, name: string, ...flags: string[]): Promise<string> {
+  const { code, log } = await etcdutl('snapshot', 'restore', file, '--data-dir', at(name), ...flags)
+  expect(code, log).toBe(0)
+  return log
+}
+
+beforeAll(async () => {
+  await using('source', async (etcd) => {
+    await etcd.client().put('v3', 'value')
+    await save(etcd, 'without.db')
+    await putKey(etcd, 'early', KEYS.early)
+  })
+  cpSync(at('source'), at('early'), { recursive: true })
+  await using('source', async (etcd) => {
+    for (const [key, value] of Object.entries(KEYS).slice(1)) await putKey(etcd, key, value)
+    await save(etcd, 'saved.db')
+  })
+})
+
+test("a snapshot without v2 data has only etcd's buckets", () => {
+  expect(readDatabase(at('without.db')).buckets()).toEqual(BUCKETS)
+  expect([...readDatabase(at('saved.db')).entries(V2_BUCKET)].length).toBeGreaterThan(2)
+})
+
+test('a restore brings the v2 keys back, and leaves no copy in the backend', async () => {
+  await restore(at('saved.db'), 'restored')
+  expect(readDatabase(at('restored/member/snap/db')).buckets()).toEqual(BUCKETS)
+  expect(await keysIn('restored')).toEqual(ALL)
+})
+
+test('v2 data of another index is not restored', async () => {
+  const store = await openDatabase(at('saved.db'))
+  const meta = { puts: [textRow('consistent_index', counterBytes(1000))] }
+  await writeDatabase(at('stale.db'), changedBuckets(store, new Map([['meta', meta]])))
+  await store.close()
+  expect(await restore(at('stale.db'), 'stale', '--skip-hash-check')).toContain('outdated v2 data')
+  expect(await keysIn('stale')).toEqual([])
+})
+
+test('corrupt v2 data fails a restore that skips the hash check', async () => {
+  const bytes = readFileSync(at('saved.db'))
+  bytes.write('"Value":"eno"', bytes.indexOf('"Value":"one"'))
+  writeFileSync(at('corrupt.db'), bytes)
+  const flags = ['--data-dir', at('corrupt'), '--skip-hash-check']
+  const { code, error } = await etcdutl('snapshot', 'restore', at('corrupt.db'), ...flags)
+  expect([code, error]).toEqual([1, expect.stringContaining('bucket v2store is corrupt')])
+})
+
+test.each([
+  ['1m', 'gzip'],
+  ['0s', undefined],
+] as const)('an automatic backup with a WAL archive of %s has them', async (interval, compression) => {
+  const backupDir = at(`backups-${interval}`)
+  const stores = () => groupBackupFiles(readdirSync(backupDir)).stores
+  mkdirSync(backupDir)
+  cpSync(at('source'), at(`source-${interval}`), { recursive: true })
+  await using(`source-${interval}`, () => until(() => stores().length > 0), {
+    backupDir,
+    backupInterval: '300ms',
+    backupLogInterval: interval,
+    ...(compression && { backupCompression: compression }),
+  })
+  const name = stores()[0]?.name ?? ''
+  cpSync(join(backupDir, name), at(name))
+  await restore(at(name), `from-${interval}`)
+  expect(await keysIn(`from-${interval}`)).toEqual(ALL)
+})
+
+test('a backup without the bucket gets them from its position file', async () => {
+  const name = groupBackupFiles(readdirSync(at('backups-1m'))).stores[0]?.name ?? ''
+  cpSync(at('backups-1m'), at('older'), { recursive: true })
+  writeFileSync(at('plain.db'), gunzipSync(readFileSync(at('older', name))))
+  const store = await openDatabase(at('plain.db'))
+  const path = at('older', name.replace(/\.gz$/, ''))
+  await writeDatabase(path, changedBuckets({ ...store, buckets: BUCKETS }, new Map()))
+  await store.close()
+  await restore(path, 'from-position', '--skip-hash-check')
+  expect(await keysIn('from-position')).toEqual(ALL)
+})
+
+test('a rescue takes the v2 keys from a snapshot that is newer than the directory', async () => {
+  const { log, out } = await etcdutl(
+    'rescue',
+    at('early'),
+    at('saved.db'),
+    '--data-dir',
+    at('rescued'),
+  )
+  expect(out, log).not.toContain('v2 keys')
+  expect(await keysIn('rescued')).toEqual(ALL)
+})
+
+describe('a snapshot as member/snap/db', () => {
+  test.each([false, true])('replaces an older v2 store; forced: %s', async (forceNewCluster) => {
+    const name = `as-db-${forceNewCluster}`
+    cpSync(at('early'), at(name), { recursive: true })
+    rmSync(at(name, 'member/leveldb'), { recursive: true })
+    cpSync(at('saved.db'), at(name, 'member/snap/db'))
+    expect(await keysIn(name, { forceNewCluster })).toEqual(ALL)
+    expect(await keysIn(name)).toEqual(ALL)
+  })
+
+  test('keeps the later v2 writes of the WAL', async () => {
+    cpSync(at('source'), at('later'), { recursive: true })
+    await using('later', (etcd) => putKey(etcd, 'early', 'changed'))
+    rmSync(at('later/member/leveldb'), { recursive: true })
+    cpSync(at('saved.db'), at('later/member/snap/db'))
+    expect(await keysIn('later')).toEqual(ALL.slice(1))
+  })
+
+  test('is rescued with its v2 keys if there is no WAL', async () => {
+    mkdirSync(at('bare/member/snap'), { recursive: true })
+    cpSync(at('saved.db'), at('bare/member/snap/db'))
+    await etcdutl('rescue', at('bare'), '--data-dir', at('bare-rescued'))
+    expect(await keysIn('bare-rescued')).toEqual(ALL)
+  })
+})
+
+test('with only v2 authentication, a snapshot and hidden keys need a v2 root user', async () => {
+  cpSync(at('source'), at('protected'), { recursive: true })
+  const expectProtected = async (etcd: Etcd): Promise<void> => {
+    for (const user of ['', 'root:wrong', 'ann:pw', 'nobody:pw', '../users/ann:pw']) {
+      const { code, stderr } = await save(etcd, 'denied.db', `--user=${user}`)
+      expect([code, stderr], user).toEqual([
+        5,
+        expect.stringContaining(errors.SNAPSHOT_NEEDS_ROOT.message),
+      ])
+    }
+    expect(await save(etcd, 'protected.db', '--user=root:pw')).toMatchObject({ code: 0 })
+    const download = async (headers: Record<string, string>): Promise<string> => {
+      const url = `${etcd.clientUrl}/v3/maintenance/snapshot`
+      return (await fetch(url, { method: 'POST', body: '{}', headers })).text()
+    }
+    expect(await download({})).not.toContain('"blob"')
+    expect(await download({ 'Etcd-Authorization': basic('root:pw') })).toContain('"blob"')
+  }
+  await using('protected', async (etcd) => {
+    for (const user of ['root', 'ann'])
+      await put(etcd, `auth/users/${user}`, JSON.stringify({ user, password: 'pw' }))
+    await put(etcd, 'auth/enable')
+    await expectProtected(etcd)
+    await put(
+      etcd,
+      'auth/roles/reader',
+      JSON.stringify({ role: 'reader', permissions: { kv: { read: ['/*'] } } }),
+    )
+    await put(etcd, 'auth/users/ann', JSON.stringify({ user: 'ann', grant: ['reader'] }))
+    const list = async (user: string, query: string) => {
+      const headers = { authorization: basic(user) }
+      const response = await fetch(`${etcd.clientUrl}/v2/keys/?${query}`, { headers })
+      return [response.status, (await response.text()).includes('_hidden')]
+    }
+    expect(await list('ann:pw', '')).toEqual([200, false])
+    expect(await list('ann:pw', 'hidden=true')).toEqual([401, false])
+    expect(await list('root:pw', 'hidden=true')).toEqual([200, true])
+  })
+  await restore(at('protected.db'), 'still-protected')
+  expect(await keysIn('still-protected')).toEqual(ALL)
+  await using(
+    'still-protected',
+    async (etcd) => {
+      await expectProtected(etcd)
+      const operator = new Operator(['--endpoints', etcd.clientUrl])
+      await operator.ctl('user', 'add', 'root:v3')
+      await operator.ctl('auth', 'enable')
+      expect(await save(etcd, 'v3.db', '--user=root:v3')).toMatchObject({ code: 0 })
+    },
+    { enableV2: false },
+  )
+})
