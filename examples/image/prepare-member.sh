@@ -59,7 +59,7 @@ print_steps() {
     # The restore creates a new WAL.
     wal_step=${wal:+$REMOVE_WAL_SETTING}
     script='etcdctl snapshot save "$0"; etcdutl snapshot restore "$0" --data-dir "$1"'
-    echo "  In a cluster, replace one member at a time. For a single member without v2 keys, which a snapshot lacks, stop its clients, set POD to this pod's name, and run:"
+    echo "  In a cluster, replace one member at a time. For a single member, stop its clients, set POD to this pod's name, and run:"
     printf '    kubectl exec "$POD" -- sh -ec %s %s %s\n' "'$script'" "$(quoted "$1/copy.db")" "$(quoted "$to")"
   else
     echo "  To serve the data in $1, set CONTAINER to this container's name${new:+ and VOLUME to a new volume name}, and run:"

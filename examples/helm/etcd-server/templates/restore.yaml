@@ -62,6 +62,8 @@ spec:
             {{- with $restore.bumpRevision }}
             - --bump-revision={{ int64 . }}
             - --mark-compacted
+            {{- else }}
+            - --bump-revision=0
             {{- end }}
           {{- with and $restore.s3.bucket $restore.s3.secretName }}
           envFrom:
