@@ -19,8 +19,6 @@ type Call = StreamCall<Encodable<typeof rpc.SnapshotResponse>>
 const BLOB_BYTES = 32 * 1024
 /** The buffers of one snapshot. */
 const SNAPSHOT_BYTES = 12 * 1024 ** 2
-/** A frozen view of the v2 store takes at most about this share of the store's memory. */
-const FROZEN_SHARE = 1 / 4
 
 /**
  * Maintenance.Snapshot: streams the backend and the v2 store as an etcd database file, followed by
@@ -58,7 +56,7 @@ function serve(
     call.fail(failureOf(rejection))
     return
   }
-  const frozenBytes = v2.holdsOnlyClusterData ? 0 : Math.ceil(v2.treeBytes * FROZEN_SHARE)
+  const frozenBytes = v2.holdsOnlyClusterData ? 0 : v2.frozenBytes
   if (!scans.tryBegin(call, frozenBytes)) return
   // The storage version in the file. There is none before 3.6.
   const version = storageVersionText(membership.version) ?? ''
