@@ -50,7 +50,7 @@ export interface LinearizableReadsOptions
     MemberOptions,
     'clock' | 'log' | 'memoryBudget' | 'node' | 'requestIds' | 'settings' | 'tracer'
   > {
-  readonly runState: Pick<RunState, 'isStopped'>
+  readonly runState: Pick<RunState, 'isStopped' | 'isStopping'>
   readonly leadership: Pick<Leadership, 'leaderId'>
   readonly loop: Pick<RaftLoop, 'appliedIndex' | 'noteInput' | 'poke'>
   readonly exchange: Pick<SnapshotExchange, 'isReplacing'>
@@ -206,12 +206,16 @@ export class LinearizableReads {
 
   /**
    * The former leader may never respond, so the reads of the request in flight fail, as in etcd.
+   * A stopping member retries them, because its own leadership transfer must fail no call.
    */
   onLeaderChange(): void {
     const round = this.#inFlight
     if (round === undefined) return
     this.#inFlight = undefined
-    for (const read of round.reads) this.#end(read, 'LEADER_CHANGED')
+    if (this.#options.runState.isStopping) {
+      this.#queued = [...round.reads, ...this.#queued]
+      this.#options.loop.noteInput()
+    } else for (const read of round.reads) this.#end(read, 'LEADER_CHANGED')
   }
 
   #tryReserve(bytes: number): boolean {

@@ -34,7 +34,7 @@ export interface MemberLifecycleOptions
     'clock' | 'id' | 'log' | 'network' | 'node' | 'scheduler' | 'settings'
   > {
   readonly current: Pick<CurrentState, 'confState' | 'state'>
-  readonly runState: Pick<RunState, 'isStopped' | 'stop'>
+  readonly runState: Pick<RunState, 'beginStop' | 'isStopped' | 'isStopping' | 'stop'>
   readonly leadership: Pick<Leadership, 'expire' | 'isAwaited' | 'isLeader' | 'leaderId'>
   readonly proposals: Pick<PendingProposals, 'failAll'>
   readonly logWriter: Pick<WalWriter, 'close'>
@@ -69,7 +69,10 @@ export interface MemberLifecycleOptions
  */
 export class MemberLifecycle {
   readonly #options: MemberLifecycleOptions
-  #isStopping = false
+  /** Whether this member has been the leader during its shutdown. */
+  #hasLed = false
+  /** Set while the shutdown transfers leadership: what runs when the transfer has ended. */
+  #afterTransfer: (() => void) | undefined
   /** Consecutive ticks without a leader. */
   #leaderlessTicks = 0
 
@@ -103,7 +106,7 @@ export class MemberLifecycle {
   tick(): void {
     if (this.#options.runState.isStopped) return
     const { clock, deadMembers, downgrades, inbox, admission, leadership } = this.#options
-    const { leases, loop, node, reads, supervisor } = this.#options
+    const { leases, loop, node, reads, runState, settings, supervisor } = this.#options
     const nowMs = clock.monotonicMs()
     const hasTicked = node.tick()
     if (loop.hasInput) inbox.expire(nowMs)
@@ -111,8 +114,7 @@ export class MemberLifecycle {
     const hasLeader = leadership.leaderId !== NO_MEMBER && !inbox.isSelfRemoved
     this.#leaderlessTicks = hasLeader ? 0 : this.#leaderlessTicks + 1
     // Before `expire`, which removes the failed proposals from the queue.
-    if (this.#isStopping && this.#leaderlessTicks > this.#options.settings.electionTicks)
-      this.#failRequests()
+    if (runState.isStopping && this.#leaderlessTicks > settings.electionTicks) this.#failRequests()
     admission.expire(nowMs)
     if (reads.areWaiting) reads.tick(nowMs)
     if (leadership.isAwaited) leadership.expire(nowMs)
@@ -166,10 +168,17 @@ export class MemberLifecycle {
   /**
    * Call this while the calls in flight are drained before `stop`. Once there has been no leader
    * for an election timeout, the requests that need one fail instead of delaying the shutdown.
+   *
+   * A leader starts to transfer leadership, and its successor extends every lease. The only voter
+   * has no successor, and its clients can no longer connect to renew, so it suspends lease expiry.
    */
   prepareStop(): void {
-    this.#isStopping = true
-    this.#options.leases.suspendExpiry()
+    const { current, leadership, leases, runState } = this.#options
+    if (runState.isStopped) return
+    runState.beginStop()
+    if (current.state.membership.votingMembers().length < 2) leases.suspendExpiry()
+    // A second transfer would cancel one that a client has requested.
+    else if (leadership.isLeader && !leadership.isAwaited) this.#transferLeadership(() => undefined)
   }
 
   /**
@@ -183,16 +192,15 @@ export class MemberLifecycle {
       done()
       return
     }
-    const { drain, leadership, settings, transfer } = this.#options
-    // A transferee that has not responded within two election timeouts is unlikely to.
-    const withinMs = 2 * settings.electionTimeoutMs
-    const hasLed = leadership.isLeader
-    transfer.beforeStop(withinMs, () =>
-      drain.finish(hasLed, () => {
+    const { drain, leadership } = this.#options
+    const finish = (): void =>
+      drain.finish(this.#hasLed, () => {
         this.#close(done)
         onDrained?.()
-      }),
-    )
+      })
+    if (this.#afterTransfer !== undefined) this.#afterTransfer = finish
+    else if (this.#hasLed && !leadership.isLeader) finish()
+    else this.#transferLeadership(finish)
   }
 
   /** Closes the backend of a failed member, once its reads and its last batch have ended. */
@@ -201,6 +209,18 @@ export class MemberLifecycle {
     space?.stop()
     compactor.stop()
     exchange.afterReplacement(() => current.state.backend.close(() => done()))
+  }
+
+  #transferLeadership(done: () => void): void {
+    const { leadership, settings, transfer } = this.#options
+    this.#hasLed = leadership.isLeader
+    this.#afterTransfer = done
+    // A transferee that has not responded within two election timeouts is unlikely to.
+    transfer.beforeStop(2 * settings.electionTimeoutMs, () => {
+      const next = this.#afterTransfer
+      this.#afterTransfer = undefined
+      next?.()
+    })
   }
 
   #failRequests(): void {

@@ -208,7 +208,7 @@ export class Nemesis {
     if (member === undefined || !node.isUp) return false
     // During a shutdown, a write no longer waits for disk space.
     node.mayRunOutOfSpace = true
-    member.life.prepareStop()
+    node.run(incarnation, () => member.life.prepareStop())
     node.run(incarnation, () =>
       member.life.stop(() => {
         this.#cluster.world.queue.after(1000, () => {
