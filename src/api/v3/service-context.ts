@@ -4,6 +4,7 @@ import type { Passwords } from '../../ports/passwords.js'
 import type { Access } from './access.js'
 import type { LoginThrottle } from './auth/login-throttle.js'
 import type { ClientVersionCounts } from './client-version-counts.js'
+import type { QueuedCalls } from './concurrency/queued-calls.js'
 import type { ResponseMemoryBudget } from './kv/response-memory-budget.js'
 import type { FullDiskGate } from './redirect/full-disk-gate.js'
 import type { MovableStreams } from './redirect/movable-streams.js'
@@ -32,6 +33,8 @@ export interface ServiceContext {
   /** Both are undefined if clients are not redirected. */
   readonly movableStreams?: MovableStreams | undefined
   readonly fullDiskGate?: FullDiskGate | undefined
+  /** Default: a shutdown does not end the Lock and Campaign calls. */
+  readonly queuedCalls?: QueuedCalls | undefined
   readonly log?: Log
   /** Called when a client's defragmentation starts and when it ends. */
   readonly onDefragment?: (isRunning: boolean) => void

@@ -5,6 +5,7 @@ import type { LoginThrottle } from '../../api/v3/auth/login-throttle.js'
 import { captureMethod } from '../../api/v3/capture/capture-service.js'
 import { CaptureTap } from '../../api/v3/capture/capture-tap.js'
 import type { ClientVersionCounts } from '../../api/v3/client-version-counts.js'
+import type { QueuedCalls } from '../../api/v3/concurrency/queued-calls.js'
 import type { ResponseMemoryBudget } from '../../api/v3/kv/response-memory-budget.js'
 import type { LeaderGuard } from '../../api/v3/leader-guard.js'
 import type { ServiceContext } from '../../api/v3/method.js'
@@ -43,6 +44,7 @@ interface V3Parts {
   readonly audit: AuditLog | undefined
   readonly movableStreams: MovableStreams | undefined
   readonly fullDiskGate: FullDiskGate | undefined
+  readonly queuedCalls: QueuedCalls
   readonly onError: (error: unknown) => void
 }
 
@@ -65,6 +67,7 @@ export function v3Methods(parts: V3Parts): readonly RpcMethod[] {
     txnOpsMax: config.transactionOperationsMax,
     movableStreams: parts.movableStreams,
     fullDiskGate: parts.fullDiskGate,
+    queuedCalls: parts.queuedCalls,
     onError: parts.onError,
     ...(config.stopGrpcOnDefragmentation ? { onDefragment } : {}),
   }

@@ -7,7 +7,7 @@ import { RpcError } from '../../../net/grpc/rpc-error.js'
 import { STATUS } from '../../../net/grpc/status.js'
 import type { RpcFailure, UnaryCall } from '../../../ports/rpc.js'
 import type { Codec } from '../../../wire/codec.js'
-import type { ServiceContext } from '../method.js'
+import { failureOf, type ServiceContext } from '../method.js'
 import { DelegatedCalls } from './delegated-calls.js'
 import { reserveWaiter } from './waiter-memory.js'
 
@@ -24,7 +24,8 @@ export function failureOfWork({ onError }: ServiceContext, error: unknown): RpcF
   const { status, message } = error
   // Keep the status UNAVAILABLE: only after that status, as when etcd has exited, do clients other
   // than Go's try another member.
-  if (message === errors.DISK_FULL.message) return { status, message }
+  if (message === errors.DISK_FULL.message || message === errors.STOPPED.message)
+    return { status, message }
   // Go's client retries after DEADLINE_EXCEEDED. The retried call then finds its key in the queue,
   // if the first attempt has put one.
   const isKept = status === STATUS.CANCELLED || status === STATUS.DEADLINE_EXCEEDED
@@ -39,13 +40,23 @@ export function composedHandler<Request, Response>(
   work: (calls: DelegatedCalls, request: Request) => Promise<Response>,
   kind: 'brief' | 'waits' = 'brief',
 ): (request: Request, call: UnaryCall<Response>, bytes: Uint8Array) => void {
+  const queuedCalls = kind === 'waits' ? context.queuedCalls : undefined
   return (_request, call, bytes) => {
+    if (queuedCalls?.isStopped === true) {
+      call.fail(failureOf('STOPPED'))
+      return
+    }
     const release = kind === 'waits' ? reserveWaiter(context, call, bytes.length) : () => undefined
     if (release === undefined) return
     // The decoded request refers to bytes that are valid only until this function returns.
     const request = codec.decode(Uint8Array.from(bytes))
-    work(new DelegatedCalls(channel, call), request)
-      .finally(release)
+    const calls = new DelegatedCalls(channel, call)
+    queuedCalls?.add(calls)
+    work(calls, request)
+      .finally(() => {
+        release()
+        queuedCalls?.delete(calls)
+      })
       .then(
         (response) => call.reply(response),
         (error) => call.fail(failureOfWork(context, error)),

@@ -7,7 +7,7 @@ import { STATUS } from '../../../net/grpc/status.js'
 import type { CallContext } from '../../../ports/rpc.js'
 import type { Codec, Encodable } from '../../../wire/codec.js'
 import * as rpc from '../../../wire/rpc.js'
-import { failureOfRead, outageCodeOf } from '../failures.js'
+import { failureOf, failureOfRead, outageCodeOf } from '../failures.js'
 
 /** Metadata that identifies the caller and its library, and marks a gateway's certificate. */
 const IDENTITY = [
@@ -41,6 +41,7 @@ export class DelegatedCalls {
   readonly #call: CallContext
   readonly #identity: MemoryCallOptions
   readonly #cancelled = new AbortController()
+  readonly #watchesEnded = new AbortController()
 
   constructor(channel: MemoryChannel, call: CallContext) {
     this.#channel = channel
@@ -55,9 +56,15 @@ export class DelegatedCalls {
     call.onCancel(() => this.cancel())
   }
 
-  /** Cancels the calls in flight, except those of `txnToCompletion` and `cleanupTxn`. */
+  /** Cancels the calls in flight, except those of `txnToCompletion` and `detachedTxn`. */
   cancel(): void {
     this.#cancelled.abort()
+    this.#watchesEnded.abort()
+  }
+
+  /** Fails the current watch and every later one. Reads and writes continue. */
+  failWatches(code: ErrorCode): void {
+    this.#watchesEnded.abort(new RpcError(failureOf(code)))
   }
 
   get isCancelled(): boolean {
@@ -111,8 +118,8 @@ export class DelegatedCalls {
     return this.#channel.unary(TXN, request, { ...this.#identity, client: this.#call })
   }
 
-  /** A write that cleans up after the client, so it is made even if the client has left. */
-  cleanupTxn(request: rpc.TxnRequestInit): Promise<rpc.TxnResponse> {
+  /** A write that is made even if the client has left, such as the removal of its key. */
+  detachedTxn(request: rpc.TxnRequestInit): Promise<rpc.TxnResponse> {
     return this.#channel.unary(TXN, request, this.#identity)
   }
 
@@ -130,7 +137,8 @@ export class DelegatedCalls {
    * Watches from a revision. Ends if that revision is compacted; the caller must then read again.
    */
   async *watch(create: WatchInit & { startRevision: Revision }): AsyncGenerator<rpc.WatchResponse> {
-    const stream = this.#channel.stream(WATCH, this.#cancellable())
+    const { signal } = this.#watchesEnded
+    const stream = this.#channel.stream(WATCH, { ...this.#cancellable(), signal })
     await stream.send({ createRequest: rpc.WatchCreateRequest.create(create) })
     for await (const response of stream.responses) {
       if (response.compactRevision > 0) return

@@ -46,12 +46,8 @@ async function campaign(
   const lease = await calls.leaseOf(given)
   const queueKey = await enqueue(calls, name, lease, value)
   const { key, created, header, earlierValue } = queueKey
-  if (earlierValue !== undefined && Buffer.compare(earlierValue, value) !== 0) {
-    await proclaim(calls, queueKey, { value, lease }).catch((error: unknown) => {
-      // A cancelled candidate must reach `waitUntilFirst`, which removes it from the queue.
-      if (!calls.isCancelled) throw error
-    })
-  }
+  if (earlierValue !== undefined && Buffer.compare(earlierValue, value) !== 0)
+    await proclaim(calls, queueKey, { value, lease })
   // A caller that lost its key while it waited does not lead; etcd reports that it won.
   if ((await waitUntilFirst(calls, name, queueKey)) === undefined) return throwUnknown(NOT_LEADER)
   return { header, leader: { name, key, rev: created, lease } }

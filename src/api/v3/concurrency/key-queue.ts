@@ -18,7 +18,9 @@ export interface QueueKey {
 /** A queue key, and the state of the queue when it was enqueued. */
 interface EnqueuedKey extends QueueKey {
   readonly header: rpc.ResponseHeader | undefined
-  /** The key's value, if it already existed. */
+  /** The revision at which this call wrote the key; undefined if it found its key first in line. */
+  readonly written: Revision | undefined
+  /** The key's value, if this call did not write the key. */
   readonly earlierValue: Uint8Array | undefined
   readonly isFirst: boolean
 }
@@ -43,7 +45,10 @@ export const firstOf = (name: Uint8Array): rpc.RangeRequest =>
 export const isSameKey = ({ key, created }: QueueKey): rpc.Compare =>
   rpc.Compare.create({ key, target: 'CREATE', result: 'EQUAL', createRevision: created })
 
-/** Creates the lease's key in a queue, or finds its existing key. */
+/**
+ * Creates the lease's key in a queue, or finds its existing key. An existing key that has to wait
+ * is written again, so that an earlier call, which its caller has given up, does not delete it.
+ */
 export async function enqueue(
   calls: DelegatedCalls,
   name: Uint8Array,
@@ -62,41 +67,50 @@ export async function enqueue(
   const earlier = succeeded ? undefined : responses[0]?.responseRange?.kvs[0]
   const created = earlier?.createRevision ?? header?.revision ?? revision(0)
   const isFirst = responses[1]?.responseRange?.kvs[0]?.createRevision === created
-  return { key, created, header, earlierValue: earlier?.value, isFirst }
+  const found = { key, created, header, isFirst, earlierValue: undefined }
+  if (earlier === undefined) return { ...found, written: created }
+  if (isFirst) return { ...found, written: undefined, earlierValue: earlier.value }
+  const requestPut = rpc.PutRequest.create({ key, value: value ?? earlier.value, lease })
+  const success = [rpc.RequestOp.create({ requestPut })]
+  const rewrite = await calls.detachedTxn({ compare: [isSameKey(found)], success })
+  if (rewrite.succeeded) return { ...found, written: rewrite.header?.revision ?? created }
+  return enqueue(calls, name, lease, value)
 }
 
 /**
- * Waits until the key is the oldest. On cancellation or error, deletes the key. Resolves to
- * `undefined` if the key was lost in the meantime, for example because its lease expired.
+ * Waits until the key is the oldest. On cancellation or error, deletes the key, unless a later call
+ * has written it. Resolves to `undefined` if the key was lost in the meantime, for example because
+ * its lease expired.
  */
 export async function waitUntilFirst(
   calls: DelegatedCalls,
   name: Uint8Array,
   queueKey: EnqueuedKey,
 ): Promise<{ readonly header: rpc.ResponseHeader | undefined } | undefined> {
+  const { key, written } = queueKey
   // A caller that left while its key was being put leaves no key behind.
-  const isAbandoned = calls.isCancelled && queueKey.earlierValue === undefined
-  if (queueKey.isFirst && !isAbandoned) return queueKey
+  if (written === undefined || (queueKey.isFirst && !calls.isCancelled)) return queueKey
   try {
     await waitForEarlier(calls, name, queueKey.created)
-    const { header, kvs } = await calls.range({ key: queueKey.key })
+    const { header, kvs } = await calls.range({ key })
     return kvs[0]?.createRevision === queueKey.created ? { header } : undefined
   } catch (error) {
+    const isOwn = rpc.Compare.create({ key, target: 'MOD', result: 'EQUAL', modRevision: written })
     // If this fails for lack of a leader, the key stays until its lease expires.
-    await calls.cleanupTxn(removalOf(queueKey)).catch(() => undefined)
+    await calls.detachedTxn(removalOf(key, isOwn)).catch(() => undefined)
     throw error
   }
 }
 
 /** Deletes the key, unless it was recreated. */
 export function dequeue(calls: DelegatedCalls, queueKey: QueueKey): Promise<rpc.TxnResponse> {
-  return calls.txn(removalOf(queueKey))
+  return calls.txn(removalOf(queueKey.key, isSameKey(queueKey)))
 }
 
-function removalOf(queueKey: QueueKey): rpc.TxnRequestInit {
-  const requestDeleteRange = rpc.DeleteRangeRequest.create({ key: queueKey.key })
+function removalOf(key: Uint8Array, condition: rpc.Compare): rpc.TxnRequestInit {
+  const requestDeleteRange = rpc.DeleteRangeRequest.create({ key })
   const success = [rpc.RequestOp.create({ requestDeleteRange })]
-  return { compare: [isSameKey(queueKey)], success }
+  return { compare: [condition], success }
 }
 
 async function waitForEarlier(

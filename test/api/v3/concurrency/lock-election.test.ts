@@ -86,6 +86,27 @@ test('a cancelled waiter leaves no key, and the next waiter still waits for the 
   expect(text((await last).key)).toBe(`c/${third.toString(16)}`)
 })
 
+test('a waiter that has retried keeps its key when its first call ends', async () => {
+  const name = bytes('r')
+  const lease = await grant()
+  const held = await lock('r', await grant())
+  const range = { key: bytes(`r/${lease.toString(16)}`) }
+  const own = async () => (await local.channel.unary(RANGE, range)).kvs[0]
+  const cancel = new AbortController()
+  const request = { name, lease, value: bytes('v') }
+  const first = local.channel.unary(CAMPAIGN, request, { signal: cancel.signal })
+  await hasKeys('r', 2)
+  const { createRevision } = (await own()) ?? {}
+  const retried = campaign('r', lease, 'v')
+  await expect.poll(own).toMatchObject({ version: 2 })
+  cancel.abort()
+  await expect(first).rejects.toMatchObject({ status: 1 })
+  // The first call's cleanup precedes this write.
+  await grant()
+  await local.channel.unary(UNLOCK, { key: held.key })
+  expect((await retried).leader?.rev).toBe(createRevision)
+})
+
 test('a waiter whose lease is revoked gets neither the lock nor the leadership', async () => {
   for (const [name, ask, message] of [
     ['e1', (lease: LeaseId) => lock('e1', lease), 'mutex: session is expired'],
