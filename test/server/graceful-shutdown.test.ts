@@ -4,8 +4,9 @@
 import { once } from 'node:events'
 import { mkdirSync, mkdtempSync, rmSync } from 'node:fs'
 import { connect } from 'node:http2'
-import { createConnection } from 'node:net'
+import { createConnection, type Socket } from 'node:net'
 import { join, resolve } from 'node:path'
+import { Duplex, PassThrough } from 'node:stream'
 import { afterEach, beforeEach, expect, onTestFinished, test, vi } from 'vitest'
 import { connect as connectClient } from '../../src/client/index.js'
 import { Etcd, TestCluster } from '../../src/index.js'
@@ -31,11 +32,8 @@ const log: Log = {
   warn: (message) => void warnings.push(message),
 }
 
-beforeEach(async () => {
-  mkdirSync(parent, { recursive: true })
-  directory = mkdtempSync(join(parent, 'orderly-stop-'))
-  warnings = []
-  etcd = await Etcd.start({
+const start = (): Promise<Etcd> =>
+  Etcd.start({
     log,
     name: 'one',
     dataDir: directory,
@@ -45,6 +43,12 @@ beforeEach(async () => {
     listenClientUrls: ['http://127.0.0.1:0'],
     listenPeerUrls: ['http://127.0.0.1:0'],
   })
+
+beforeEach(async () => {
+  mkdirSync(parent, { recursive: true })
+  directory = mkdtempSync(join(parent, 'orderly-stop-'))
+  warnings = []
+  etcd = await start()
 })
 afterEach(async () => {
   await etcd.stop()
@@ -53,6 +57,18 @@ afterEach(async () => {
 
 const ask = (path: string, body: object): Promise<Response> =>
   fetch(`${etcd.clientUrl}/v3/${path}`, { method: 'POST', body: JSON.stringify(body) })
+
+const RANGE_HEADERS = {
+  ':method': 'POST',
+  ':path': '/etcdserverpb.KV/Range',
+  'content-type': 'application/grpc',
+  te: 'trailers',
+}
+
+function rangeMessage(request: Parameters<typeof RangeRequest.encode>[0]): Buffer {
+  const range = RangeRequest.encode(request)
+  return Buffer.concat([Buffer.from([0, 0, 0, 0, range.length]), range])
+}
 
 /** Resolves with the rest of a body; rejects if the body is truncated. */
 async function rest(reader: ReadableStreamDefaultReader<Uint8Array>): Promise<string> {
@@ -111,14 +127,8 @@ test('a large in-flight gRPC response is delivered completely, even to a slow cl
   const value = base64('v'.repeat(1_000_000))
   for (let at = 0; at < 12; at++) await ask('kv/put', { key: base64(`k${at}`), value })
   const session = connect(etcd.clientUrl)
-  const call = session.request({
-    ':method': 'POST',
-    ':path': '/etcdserverpb.KV/Range',
-    'content-type': 'application/grpc',
-    te: 'trailers',
-  })
-  const range = RangeRequest.encode({ key: Buffer.from('k'), rangeEnd: Buffer.from('l') })
-  call.end(Buffer.concat([Buffer.from([0, 0, 0, 0, range.length]), range]))
+  const call = session.request(RANGE_HEADERS)
+  call.end(rangeMessage({ key: Buffer.from('k'), rangeEnd: Buffer.from('l') }))
   let status: unknown
   call.on('trailers', (trailers) => {
     status = trailers['grpc-status']
@@ -187,6 +197,43 @@ test.each([
   await ended
 })
 
+test('a silent gRPC client is disconnected first, unless it has a large response to read', async () => {
+  await ask('kv/put', { key: base64('k'), value: base64('v'.repeat(1_000_000)) })
+  const { port } = new URL(etcd.clientUrl)
+  const closed: string[] = []
+  /** Stops sending after one Range, as a client does whose host is gone. */
+  const silentAfterRange = async (key: string): Promise<Socket> => {
+    const server = createConnection({ port: Number(port), host: '127.0.0.1', allowHalfOpen: true })
+    onTestFinished(() => void server.destroy())
+    const requests = new PassThrough()
+    requests.pipe(server.on('error', ignore), { end: false })
+    const readable = server.pipe(new PassThrough())
+    const link = Duplex.from({ readable, writable: requests })
+    const session = connect(etcd.clientUrl, { createConnection: () => link }).on('error', ignore)
+    const call = session.request(RANGE_HEADERS).end(rangeMessage({ key: Buffer.from(key) }))
+    await once(call.resume(), 'end')
+    requests.unpipe(server)
+    server.unpipe(readable).resume()
+    return server
+  }
+  const watchClose = async (key: string): Promise<void> => {
+    const socket = await silentAfterRange(key)
+    // Only a write shows that the server has destroyed its socket, and not just ended it.
+    socket.once('end', () => {
+      const timer = setInterval(() => socket.write('x'), 50)
+      socket.once('close', () => {
+        clearInterval(timer)
+        closed.push(key)
+      })
+    })
+  }
+  await watchClose('k')
+  await watchClose('missing')
+  const stopped = etcd.stop()
+  await expect.poll(() => closed).toEqual(['missing'])
+  await stopped
+})
+
 test('a steady stream of new calls does not prolong the shutdown', async () => {
   const remote = connectClient({ endpoints: [etcd.clientUrl] })
   const embedded = etcd.client()
@@ -251,4 +298,58 @@ test('a call to a removed member fails instead of prolonging its shutdown', asyn
   await expect.poll(remove, { timeout: 30_000, interval: 200 }).toBe(200)
   await readers
   expect(warnings).not.toContain(TIMED_OUT)
+})
+
+test.each([
+  'leader',
+  'follower',
+])('a waiter that the shutdown of a %s fails leaves its queue, unless it has retried', async (role) => {
+  const cluster = await TestCluster.start({ size: 3, log })
+  onTestFinished(() => cluster.stop())
+  const post = async (at: number, path: string, body: object) => {
+    const init = { method: 'POST', body: JSON.stringify(body) }
+    return (await fetch(`${cluster.endpoints[at]}/v3/${path}`, init)).json()
+  }
+  type Status = { header: { member_id: string }; leader: string }
+  const statuses = await Promise.all([0, 1, 2].map((at) => post(at, 'maintenance/status', {})))
+  const at = (statuses as Status[]).findIndex(
+    ({ header, leader }) => (header.member_id === leader) === (role === 'leader'),
+  )
+  const other = (at + 1) % 3
+  const name = base64('q')
+  const queue = async (): Promise<string[]> => {
+    const range = { key: base64('q/'), range_end: base64('q0') }
+    type Keys = { kvs: { key: string; version: string }[] }
+    const { kvs } = (await post(other, 'kv/range', range)) as Keys
+    return kvs.map(({ key, version }) => `${atob(key)} v${version}`)
+  }
+  for (const ID of [1, 2, 3, 4]) await post(other, 'lease/grant', { ID, TTL: 600 })
+  await post(other, 'lock/lock', { name, lease: 1 })
+  const waiters = [
+    post(at, 'lock/lock', { name, lease: 2 }),
+    post(at, 'election/campaign', { name, lease: 3 }),
+    post(at, 'lock/lock', { name, lease: 4 }),
+  ]
+  await expect.poll(queue).toHaveLength(4)
+  const retried = post(other, 'lock/lock', { name, lease: 4 })
+  await expect.poll(queue).toContain('q/4 v2')
+  const stopped = cluster.stopMember(at)
+  for (const waiter of waiters) expect(await waiter).toMatchObject({ code: 14, message: STOPPED })
+  await stopped
+  expect(await queue()).toEqual(['q/1 v1', 'q/4 v2'])
+  await post(other, 'lock/unlock', { key: base64('q/1') })
+  expect(await retried).toMatchObject({ key: base64('q/4') })
+})
+
+test('the only member restarts without the key of a waiter that its shutdown failed', async () => {
+  for (const ID of [1, 2]) await ask('lease/grant', { ID, TTL: 600 })
+  await ask('lock/lock', { name: base64('q'), lease: 1 })
+  const waiter = ask('lock/lock', { name: base64('q'), lease: 2 })
+  const queue = { key: base64('q/'), range_end: base64('q0') }
+  const range = async (): Promise<unknown> => (await ask('kv/range', queue)).json()
+  await expect.poll(range).toMatchObject({ count: '2' })
+  await etcd.stop()
+  expect((await waiter).status).toBe(503)
+  etcd = await start()
+  expect(await range()).toMatchObject({ count: '1' })
 })

@@ -1,7 +1,7 @@
-/** The client port's part of a graceful shutdown, before and after the member stops. */
+/** The clients' part of a graceful shutdown of a member or a gRPC proxy. */
 import { goDuration } from '../../base/format/go-duration.js'
 import type { MemoryChannel } from '../../net/grpc/memory-channel.js'
-import type { GrpcServer } from '../../net/grpc/server.js'
+import { CALLS_GRACE_MS, type GrpcServer } from '../../net/grpc/server.js'
 import type { OpenResponses } from '../../net/http1/response/open-responses.js'
 import { monotonicMs, waitWhile } from '../../platform/timers.js'
 import type { Log } from '../../ports/log.js'
@@ -9,21 +9,19 @@ import type { UrlListeners } from '../listeners/url-listeners.js'
 import type { ClientThreads } from '../workers/client-threads.js'
 import { SHUTDOWN_STEP } from '../workers/thread-messages.js'
 
-/** How long the member keeps running for the calls in flight, ms. */
-const CALLS_GRACE_MS = 5000
 /** How long gRPC and HTTP clients may then take to receive the remaining output, ms. */
 const GRPC_DELIVERY_MS = 1000
 const HTTP_DELIVERY_MS = 5000
 
 /** Everything that a client's call can arrive through. */
 export interface Transports {
-  readonly listeners: readonly UrlListeners[]
+  readonly listeners: readonly Pick<UrlListeners, 'finishWriting' | 'stopAccepting'>[]
   readonly http: OpenResponses
   /** Undefined before the port serves. */
   readonly grpc: GrpcServer | undefined
-  readonly channel: MemoryChannel | undefined
+  readonly channel?: MemoryChannel | undefined
   /** Undefined if the main thread serves all connections. */
-  readonly threads: ClientThreads | undefined
+  readonly threads?: ClientThreads | undefined
 }
 
 /**
@@ -33,7 +31,7 @@ export interface Transports {
 export async function drainCalls(
   transports: Transports,
   log: Log,
-  isFutile: () => boolean,
+  isFutile = (): boolean => false,
 ): Promise<void> {
   const { listeners, http, grpc, channel, threads } = transports
   for (const listener of listeners) void listener.stopAccepting()

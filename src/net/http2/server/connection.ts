@@ -67,6 +67,12 @@ const KEEPALIVE_PING = new Uint8Array(8)
 const DRAIN_PING_TIMEOUT_MS = 5_000
 /** How long a closing connection lingers, so that the client can read the GOAWAY frame. */
 const LINGER_MS = 1_000
+/**
+ * Socket buffers and tunnels can hold megabytes of a response that has been sent. It counts as in
+ * transit for as long as a link of this rate needs, up to a maximum.
+ */
+const SLOW_LINK_BYTES_PER_MS = 10
+const TRANSIT_MS_MAX = 30_000
 
 const NO_BYTES = new Uint8Array(0)
 
@@ -100,6 +106,9 @@ export class Http2Connection<Parsed> implements FrameSink, SenderOwner, StreamHo
   #idleSinceMs: number
   #pingSentMs = 0
   #closeAtMs = 0
+  /** The output up to the last complete response, and when it arrives over a slow link. */
+  #respondedBytes = 0
+  #deliveredByMs = 0
   #drainingSinceMs = 0
   #remoteAddress: string | undefined
 
@@ -185,6 +194,14 @@ export class Http2Connection<Parsed> implements FrameSink, SenderOwner, StreamHo
     return (this.#state === 'reading' || this.#state === 'draining') && !this.#streams.isFinal
   }
 
+  /**
+   * Whether a complete response may still be in transit. If the socket were destroyed, the client's
+   * next frame would cause a TCP reset, which discards the rest of that response.
+   */
+  get isDelivering(): boolean {
+    return this.#options.nowMs() < this.#deliveredByMs
+  }
+
   /** Whether an open stream satisfies `test`. A stream is open until its last frame is sent. */
   hasStream(test: (stream: Http2Stream) => boolean): boolean {
     for (const stream of this.#streams.all()) if (test(stream)) return true
@@ -207,6 +224,7 @@ export class Http2Connection<Parsed> implements FrameSink, SenderOwner, StreamHo
     this.#reader.stop()
     this.#state = 'closing'
     this.#closeAtMs = this.#clock.nowMs + LINGER_MS
+    if (code !== ERROR.NO_ERROR) this.#deliveredByMs = 0
     this.#sender.goAway(this.#streams.lastId, code, latin1Bytes(message))
     this.#streams.abandon()
     this.#sender.flush()
@@ -224,7 +242,7 @@ export class Http2Connection<Parsed> implements FrameSink, SenderOwner, StreamHo
     this.#clock.nowMs = nowMs
     this.#streams.onTick()
     if (this.#state === 'closing') {
-      if (nowMs >= this.#closeAtMs) this.destroy()
+      if (nowMs >= Math.max(this.#closeAtMs, this.#deliveredByMs)) this.destroy()
       return
     }
     if (this.#state === 'draining' && nowMs - this.#drainingSinceMs > DRAIN_PING_TIMEOUT_MS) {
@@ -328,6 +346,12 @@ export class Http2Connection<Parsed> implements FrameSink, SenderOwner, StreamHo
 
   onStreamSent(stream: Http2Stream): void {
     this.#traffic.responses++
+    const { nowMs } = this.#clock
+    const bytes = this.#traffic.bytesSent + this.#sender.pendingBytes
+    const transitMs = (bytes - this.#respondedBytes) / SLOW_LINK_BYTES_PER_MS
+    const deliveredByMs = Math.max(nowMs, this.#deliveredByMs) + transitMs
+    this.#deliveredByMs = Math.min(deliveredByMs, nowMs + TRANSIT_MS_MAX)
+    this.#respondedBytes = bytes
     this.#streams.onResponseSent(stream)
   }
 
