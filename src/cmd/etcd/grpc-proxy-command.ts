@@ -23,14 +23,13 @@ import { TlsIdentity, type TlsVersion } from '../../platform/tls/tls.js'
 import { GrpcProxy } from '../../proxy/grpc/grpc-proxy.js'
 import { grpcProxyCommand, grpcProxyProblem } from '../../proxy/grpc/grpc-proxy-settings.js'
 import { discoverEndpoints } from '../../proxy/tcp/srv-endpoints.js'
+import { deliverOutput, drainCalls } from '../../server/client-port/call-drain.js'
 import { warnOfLimits } from '../../server/listeners/limit-warning.js'
 import { Listener, type Services } from '../../server/listeners/listener.js'
 import { exitOnUncaughtErrors, printOutcome, stopOnSignals } from './process-exit.js'
 import { notifySystemd } from './systemd.js'
 
 const DIAL_TIMEOUT_MS = 5000
-/** Grace period for in-flight calls at shutdown. */
-const DRAIN_GRACE_MS = 1000
 /** The default receive limit of a Go gRPC server. */
 const REQUEST_BYTES_MAX = 4 * 1024 * 1024
 /** The largest message that gRPC for Go accepts. */
@@ -212,8 +211,10 @@ async function start(values: FlagValues, log: ProcessLog): Promise<() => Promise
     listeners.push(metrics)
   }
   return async () => {
-    for (const one of listeners) one.stopAccepting()
-    await grpc.drain(DRAIN_GRACE_MS)
+    const transports = { listeners, grpc, http: proxy.http.openResponses }
+    await drainCalls(transports, log)
+    await proxy.awaitQueuedCalls()
+    await deliverOutput(transports)
     await proxy.stop()
     for (const one of listeners) one.destroyConnections()
   }

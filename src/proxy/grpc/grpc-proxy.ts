@@ -2,8 +2,9 @@ import { isDeepStrictEqual } from 'node:util'
 import type { ClientOptions } from '../../client/client.js'
 import { ClientError } from '../../client/client-error.js'
 import { METHODS } from '../../client/methods.js'
+import { unbounded } from '../../net/grpc/typed-methods.js'
 import type { DialOptions } from '../../net/peer/http/dial.js'
-import { setInterval, setTimeout, sleep } from '../../platform/timers.js'
+import { setInterval, setTimeout, sleep, waitWhile } from '../../platform/timers.js'
 import type { Entropy } from '../../ports/clock.js'
 import type { Log } from '../../ports/log.js'
 import type { RpcMethod } from '../../ports/rpc.js'
@@ -30,6 +31,8 @@ import { watchProxyMethod } from './watch/watch-proxy.js'
 const HEALTH_TIMEOUT_MS = 1000
 /** Delay between attempts to recover response ordering at startup, ms. */
 const RECOVERY_PAUSE_MS = 1000
+/** How long a shutdown waits for Lock and Campaign calls, ms. */
+const QUEUED_CALLS_GRACE_MS = 1000
 
 export interface GrpcProxyOptions {
   /** Options of the upstream client. It has at least one endpoint, as given by the operator. */
@@ -96,7 +99,7 @@ export class GrpcProxy {
     const { hostname, advertiseUrl } = options
     this.methods = [
       ...this.#kv.methods,
-      watchProxyMethod({ broadcasts: this.#broadcasts, members, leader: this.#leader }),
+      unbounded(watchProxyMethod({ broadcasts: this.#broadcasts, members, leader: this.#leader })),
       ...leaseProxyMethods({ upstream, namespace, leader: this.#leader }),
       ...clusterProxyMethods({
         upstream,
@@ -146,6 +149,14 @@ export class GrpcProxy {
     void this.#registration?.session.start()
     if (syncIntervalMs > 0)
       this.#timer = setInterval(() => void this.#syncEndpoints(), syncIntervalMs)
+  }
+
+  /**
+   * Call this after the other calls are drained. Only the member knows whether a Lock or Campaign
+   * call waits for another client, so each gets the time to complete if it does not.
+   */
+  async awaitQueuedCalls(): Promise<void> {
+    await waitWhile(() => this.#upstream.hasUnaryCalls, QUEUED_CALLS_GRACE_MS)
   }
 
   /** Resolves after the leased keys are released, if the members are reachable. */

@@ -3,6 +3,7 @@ import { isProfilePath, serveProfile, startProfiling } from '../../api/ops/pprof
 import { failureText } from '../../base/failure-text.js'
 import { AccessControl } from '../../net/http1/access-control.js'
 import { sendBuffered } from '../../net/http1/buffered-request.js'
+import { OpenResponses } from '../../net/http1/response/open-responses.js'
 import {
   sendMethodNotAllowed,
   sendResponse,
@@ -41,6 +42,7 @@ interface HttpEndpointsOptions {
  */
 export class HttpEndpoints {
   readonly server: Server
+  readonly openResponses = new OpenResponses()
   readonly #options: HttpEndpointsOptions
 
   constructor(options: HttpEndpointsOptions) {
@@ -52,6 +54,7 @@ export class HttpEndpoints {
       hostFlag: '--advertise-client-url',
     })
     this.server = createSerialServer({ allowsHalfClose: true }, (request, response) => {
+      this.openResponses.addResponse(response)
       if (access.check(request, response) === undefined) return
       this.#handle(request, response).catch((error: unknown) => {
         options.log.error('failed to respond to a request', { error: failureText(error) })

@@ -1,7 +1,7 @@
 import { errors } from '../../base/errors.js'
 import { ClientError } from '../../client/client-error.js'
 import { STATUS } from '../../net/grpc/status.js'
-import { serverStreamMethod, unaryMethod } from '../../net/grpc/typed-methods.js'
+import { serverStreamMethod, unaryMethod, unbounded } from '../../net/grpc/typed-methods.js'
 import type { RpcMethod, StreamCall } from '../../ports/rpc.js'
 import * as rpc from '../../wire/rpc.js'
 import type { KeyNamespace } from './upstream/key-namespace.js'
@@ -32,10 +32,9 @@ const UNARY: readonly string[] = [
     'RoleGrantPermission',
     'RoleRevokePermission',
   ].map((name) => `/etcdserverpb.Auth/${name}`),
-  ...['Lock', 'Unlock'].map((name) => `/v3lockpb.Lock/${name}`),
-  ...['Campaign', 'Proclaim', 'Leader', 'Resign'].map((name) => `/v3electionpb.Election/${name}`),
+  '/v3lockpb.Lock/Unlock',
+  ...['Proclaim', 'Leader', 'Resign'].map((name) => `/v3electionpb.Election/${name}`),
 ]
-const SERVER_STREAMS = ['/etcdserverpb.Maintenance/Snapshot', '/v3electionpb.Election/Observe']
 
 /**
  * Forwards a unary method to the members and passes on their errors, including "unknown method".
@@ -121,6 +120,9 @@ export function passThroughMethods(upstream: Upstream, onAuthEnabled: () => void
   return [
     passUnary(upstream, '/etcdserverpb.Auth/AuthEnable', onAuthEnabled),
     ...UNARY.map((path) => passUnary(upstream, path)),
-    ...SERVER_STREAMS.map((path) => passServerStream(upstream, path)),
+    passServerStream(upstream, '/etcdserverpb.Maintenance/Snapshot'),
+    unbounded(passUnary(upstream, '/v3lockpb.Lock/Lock')),
+    unbounded(passUnary(upstream, '/v3electionpb.Election/Campaign')),
+    unbounded(passServerStream(upstream, '/v3electionpb.Election/Observe')),
   ]
 }

@@ -79,14 +79,25 @@ export const rawMethod = (path: string): CalledMethod<Uint8Array, Uint8Array> =>
 /** The proxy's client of the cluster: calls methods by path, with messages as bytes. */
 export class Upstream {
   readonly client: EtcdClient
+  #unaryCount = 0
 
   /** Throws if an endpoint is malformed. */
   constructor(options: ClientOptions) {
     this.client = new EtcdClient(options)
   }
 
+  /** Whether a call of `unary` is in flight. */
+  get hasUnaryCalls(): boolean {
+    return this.#unaryCount > 0
+  }
+
   /** Resolves to the encoded response. Rejects with a ClientError; is cancelled with its caller. */
-  unary(path: string, request: Uint8Array, caller: Caller): Promise<Uint8Array> {
-    return this.client.call(rawMethod(path), request, optionsOf(caller))
+  async unary(path: string, request: Uint8Array, caller: Caller): Promise<Uint8Array> {
+    this.#unaryCount++
+    try {
+      return await this.client.call(rawMethod(path), request, optionsOf(caller))
+    } finally {
+      this.#unaryCount--
+    }
   }
 }

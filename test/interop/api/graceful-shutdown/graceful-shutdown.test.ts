@@ -1,7 +1,7 @@
 // Goal: a member that gets SIGTERM completes every call in flight that etcd 3.7 completes, and ends
 // the unbounded ones without waiting for them. Method: hold the calls of `rows.ts` in flight, send
-// SIGTERM to a leader or a follower, and release them when a member that did not wait would have
-// stopped. A long run checks the same rows on etcd 3.7.
+// SIGTERM to a leader, a follower or a gRPC proxy, and release them when a process that did not wait
+// would have stopped. A long run checks the same rows on etcd 3.7.
 import { readFileSync } from 'node:fs'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest'
@@ -10,25 +10,33 @@ import { Authority } from '../../support/certificates.js'
 import { WebSocketClient } from '../../support/clients/web-socket.js'
 import { Cluster } from '../../support/cluster.js'
 import { onlyLong } from '../../support/long-run.js'
-import type { MemberKind, MemberProcess } from '../../support/member-process.js'
+import type { Ending, MemberKind, MemberProcess } from '../../support/member-process.js'
 import { freePort } from '../../support/ports.js'
+import { ProxyProcess } from '../../support/proxy-process.js'
 import { describeWith } from '../../support/requirements.js'
 import { Clients, type Result } from './held-calls.js'
 import {
   GROUPS,
   type Group,
+  grpcCall,
   HELD,
   isOnlyOurs,
-  jsonCall,
   LARGE_VALUE_BYTES,
   LARGE_VALUES,
   LEASES,
   METHOD_ROWS,
+  PROXY_GROUPS,
   type Row,
+  SLOW_LINK_GROUPS,
 } from './rows.js'
+import { SlowLink } from './slow-link.js'
 
 /** A member without calls stops well within this time, also a leader. */
 const HOLD_MS = 400
+/** A slow link then stalls for longer than a silent client may delay a shutdown. */
+const STALL_MS = 2200
+/** As large as Go's client makes it on a slow link. */
+const SLOW_LINK_WINDOW_BYTES = 4 * 1024 * 1024
 const TIMED_OUT = 'calls are still in flight'
 const ROLES = ['leader', 'follower'] as const
 type Role = (typeof ROLES)[number]
@@ -38,9 +46,20 @@ interface Setup {
   readonly title: string
   readonly kind: MemberKind
   readonly flags: readonly string[]
+  /** Whether a gRPC proxy for the cluster is shut down too. */
+  readonly hasProxy?: boolean
 }
+/** The process that is shut down. */
+interface Subject {
+  readonly url: string
+  readonly log: () => string
+  /** Sends SIGTERM, and resolves when the shutdown has begun. */
+  readonly terminate: () => Promise<void>
+  readonly ended: () => Promise<Ending | undefined>
+}
+
 const OURS: readonly Setup[] = [
-  { title: 'a member', kind: 'ours', flags: ['--enable-v2'] },
+  { title: 'a member', kind: 'ours', flags: ['--enable-v2'], hasProxy: true },
   {
     title: 'a member with client threads',
     kind: 'ours',
@@ -50,11 +69,10 @@ const OURS: readonly Setup[] = [
 const ETCD: Setup = { title: 'etcd 3.7', kind: 'etcd-3.7', flags: [] }
 
 /** The gRPC status of a response in any protocol; 'cut off' if it is incomplete. */
-function outcomeOf({ protocol, hold }: Row, { status, body }: Result): number | string {
+function outcomeOf({ protocol, bytesMin = 0 }: Row, { status, body }: Result): number | string {
   if (status === undefined) return 'cut off'
   const isOk = protocol === 'gRPC' ? status === 0 : status < 300
-  if (isOk && hold === 'response' && body.length < LARGE_VALUES * LARGE_VALUE_BYTES)
-    return 'cut off'
+  if (isOk && body.length < bytesMin) return 'cut off'
   if (protocol === 'gRPC') return status
   // A stream reports its failure in its last line.
   const code = /"(?:grpc_)?code": ?(\d+)/.exec(body.subarray(-1000).toString())?.[1]
@@ -62,7 +80,7 @@ function outcomeOf({ protocol, hold }: Row, { status, body }: Result): number | 
   return isOk ? 0 : `HTTP ${status}: ${body}`
 }
 
-function describeShutdown({ kind, flags }: Setup): void {
+function describeShutdown({ kind, flags, hasProxy = false }: Setup): void {
   let cluster: Cluster
   let ca: Buffer
   const secureUrls = new Map<string, string>()
@@ -110,34 +128,77 @@ function describeShutdown({ kind, flags }: Setup): void {
   const rowsOf = ({ rows }: Group): readonly Row[] =>
     rows.filter((row) => kind === 'ours' || !isOnlyOurs(row))
 
-  async function shutDownDuring(group: Group, role: Role, scheme: Scheme): Promise<void> {
+  async function shutDownMember(group: Group, role: Role, scheme: Scheme): Promise<void> {
     const leader = await cluster.leader()
     const member = cluster.members.find((one) => (one === leader) === (role === 'leader')) ?? leader
     const url = scheme === 'http' ? member.clientUrl : (secureUrls.get(member.name) ?? '')
-    const clients = new Clients({ url, ca })
     onTestFinished(async () => {
-      clients.close()
       await member.restart()
       await cluster.healthy()
+    })
+    // A WebSocket must not delay the shutdown either.
+    const socket = await WebSocketClient.open(`${member.clientUrl}/v3/watch`)
+    socket.send(JSON.stringify({ create_request: { key: HELD } }))
+    if (kind !== 'ours') socket.close()
+    const logStart = member.log().length
+    const log = (): string => member.log().slice(logStart)
+    const terminate = async (): Promise<void> => {
+      member.signal('SIGTERM')
+      await expect.poll(log, { interval: 10 }).toContain('closing etcd server')
+    }
+    await shutDownDuring(group, { url, log, terminate, ended: () => member.ended() })
+  }
+
+  async function shutDownProxy(group: Group): Promise<void> {
+    const address = `127.0.0.1:${await freePort()}`
+    const endpoints = cluster.endpoints.join(',')
+    const args = ['grpc-proxy', 'start', '--endpoints', endpoints, '--listen-addr', address]
+    const name = `proxy-${address.split(':')[1]}`
+    const proxy = new ProxyProcess({ kind, name, directory: cluster.directory, args })
+    onTestFinished(async () => void (await proxy.stop('SIGKILL')))
+    await proxy.startUntil('started gRPC proxy')
+    let ended: Promise<Ending | undefined> | undefined
+    const terminate = async (): Promise<void> => {
+      ended = proxy.stop()
+    }
+    const url = `http://${address}`
+    await shutDownDuring(group, {
+      url,
+      log: () => proxy.log(),
+      terminate,
+      ended: async () => ended,
+    })
+  }
+
+  async function shutDownDuring(group: Group, subject: Subject): Promise<void> {
+    const link = group.isLinkSlow === true ? new SlowLink(subject.url) : undefined
+    const url = (await link?.listen()) ?? subject.url
+    const clients = new Clients({ url, ca, windowBytes: link && SLOW_LINK_WINDOW_BYTES })
+    onTestFinished(() => {
+      clients.close()
+      link?.close()
     })
     const rows = rowsOf(group)
     const calls = await Promise.all(
       rows.map(async (row) => ({ row, ...(await clients.hold(row)) })),
     )
-    // A WebSocket must not delay the shutdown either.
-    const socket = await WebSocketClient.open(`${member.clientUrl}/v3/watch`)
-    socket.send(JSON.stringify({ create_request: { key: HELD } }))
-    if (kind !== 'ours') socket.close()
-    // After this write, the member has seen the calls.
-    await clients.call(jsonCall("Node's HTTP server", 'kv/put', { key: btoa('sync') }))
+    // After this write, the process has seen the calls.
+    const sync = new Clients({ url: subject.url, ca })
+    await sync.call(grpcCall('/etcdserverpb.KV/Put', { key: btoa('sync') }))
+    sync.close()
     const titleOf = ({ row }: { row: Row }): string => `${row.path} (${row.hold})`
     expect(calls.filter(({ hasEnded }) => hasEnded()).map(titleOf)).toEqual([])
 
-    const logStart = member.log().length
-    const log = (): string => member.log().slice(logStart)
-    member.signal('SIGTERM')
-    await expect.poll(log, { interval: 10 }).toContain('closing etcd server')
+    await subject.terminate()
     await sleep(HOLD_MS)
+    const resumed =
+      link &&
+      sleep(STALL_MS).then(async () => {
+        // A socket that the server has closed responds with a reset, and discards its buffer.
+        clients.sendFrames()
+        await sleep(100)
+        link.resume()
+      })
     const unexpected: string[] = []
     const complete = async (call: (typeof calls)[number]): Promise<void> => {
       const outcome = outcomeOf(call.row, await call.release())
@@ -150,10 +211,11 @@ function describeShutdown({ kind, flags }: Setup): void {
     const isFirst = ({ row }: { row: Row }): boolean => /member|\/lock$|campaign/i.test(row.path)
     for (const call of bounded.filter(isFirst)) await complete(call)
     await Promise.all(bounded.filter((call) => !isFirst(call)).map(complete))
+    await resumed
     expect(unexpected).toEqual([])
     await Promise.all(calls.filter(({ row }) => row.statuses === undefined).map((c) => c.release()))
-    expect(await member.ended()).toEqual({ code: null, signal: 'SIGTERM' })
-    expect(log()).not.toContain(TIMED_OUT)
+    expect(await subject.ended()).toEqual({ code: null, signal: 'SIGTERM' })
+    expect(subject.log()).not.toContain(TIMED_OUT)
   }
 
   if (kind === 'ours') {
@@ -178,16 +240,26 @@ function describeShutdown({ kind, flags }: Setup): void {
         )
         .flatMap((scheme, schemeAt) =>
           // The role matters to requests. For a response, the roles alternate.
-          ROLES.filter((_, roleAt) => group.rows.length > 1 || (at + schemeAt) % 2 === roleAt).map(
-            (role) => ({ title: `${group.title}, ${scheme}, as ${role}`, group, role, scheme }),
-          ),
+          ROLES.filter(
+            (_, roleAt) => group.title.endsWith('requests') || (at + schemeAt) % 2 === roleAt,
+          ).map((role) => ({
+            title: `${group.title}, ${scheme}, as ${role}`,
+            group,
+            role,
+            scheme,
+          })),
         )
+    // etcd cuts off some of these responses.
+    const slowLinks = kind === 'ours' ? SLOW_LINK_GROUPS : []
     const [allMethods = [], ...others] = GROUPS.filter((one) => rowsOf(one).length > 0).map(casesOf)
     for (const { title, group, role, scheme } of [
       ...sampled(allMethods),
       ...sampled(others.flat(), 4),
+      ...sampled(slowLinks.flatMap(casesOf), 2),
     ])
-      test(title, () => shutDownDuring(group, role, scheme))
+      test(title, () => shutDownMember(group, role, scheme))
+    for (const group of hasProxy ? sampled(PROXY_GROUPS, 2) : [])
+      test(`${group.title}, as a gRPC proxy`, () => shutDownProxy(group))
   })
 }
 

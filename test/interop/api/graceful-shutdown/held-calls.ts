@@ -9,6 +9,8 @@ export interface Target {
   readonly url: string
   /** The CA's certificate, for `https`. */
   readonly ca: Buffer
+  /** The flow-control window of HTTP/2. Default: 64 KiB. */
+  readonly windowBytes?: number | undefined
 }
 
 export type Protocol =
@@ -97,14 +99,25 @@ export class Clients {
     return (await this.hold({ ...call, hold: 'unbounded' })).release()
   }
 
+  /** Sends a frame on each HTTP/2 connection, as a client does for flow control while it reads. */
+  sendFrames(): void {
+    for (const session of this.#sessions.values()) if (!session.destroyed) session.settings({})
+  }
+
   close(): void {
     for (const session of this.#sessions.values()) session.destroy()
     for (const agent of this.#agents) agent.destroy()
   }
 
+  #connect(): http2.ClientHttp2Session {
+    const { url, ca, windowBytes: initialWindowSize } = this.#target
+    if (initialWindowSize === undefined) return http2.connect(url, { ca })
+    const options = { ca, settings: { initialWindowSize } }
+    return http2.connect(url, options, (session) => session.setLocalWindowSize(initialWindowSize))
+  }
+
   #http2({ protocol, method, path, body, hold }: Call): Exchange {
-    const { url, ca } = this.#target
-    const session = this.#sessions.get(protocol) ?? http2.connect(url, { ca }).on('error', ignore)
+    const session = this.#sessions.get(protocol) ?? this.#connect().on('error', ignore)
     this.#sessions.set(protocol, session)
     const isGrpc = protocol === 'gRPC'
     const headers = isGrpc

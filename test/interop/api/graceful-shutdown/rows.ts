@@ -10,6 +10,7 @@ const [OK, UNKNOWN, INVALID_ARGUMENT, NOT_FOUND, FAILED_PRECONDITION, OUT_OF_RAN
 
 export const LARGE_VALUES = 8
 export const LARGE_VALUE_BYTES = 1_000_000
+const LARGE_BYTES = LARGE_VALUES * LARGE_VALUE_BYTES
 /** The first lease holds the lock `HELD`, and the second waits for it. */
 export const LEASES = ['7', '8'] as const
 export const HELD = btoa('held')
@@ -22,7 +23,8 @@ const leader = { name: key, key, rev: 1, lease }
 const completes = (request: object, ...statuses: number[]) =>
   ({ hold: 'request', request, statuses: statuses.length > 0 ? statuses : [OK] }) as const
 /** A call that completes although its client is slow to read the large response. */
-const large = (request: object) => ({ hold: 'response', request, statuses: [OK] }) as const
+const large = (request: object) =>
+  ({ hold: 'response', request, statuses: [OK], bytesMin: LARGE_BYTES }) as const
 /** A call that would wait forever, and which the shutdown ends. */
 const ends = (request: object, hold: 'unbounded' | 'open stream' = 'unbounded') =>
   ({ hold, request, statuses: undefined }) as const
@@ -120,26 +122,30 @@ export const METHOD_ROWS: ReadonlyMap<string, readonly MethodRow[]> = new Map(
 export interface Row extends Call {
   /** The gRPC statuses with which it may complete; undefined if the shutdown ends it. */
   readonly statuses: readonly number[] | undefined
+  /** A shorter response was cut off. */
+  readonly bytesMin?: number
 }
 
 /** etcd 3.7 has no v2 API, and none of these services. */
 export const isOnlyOurs = ({ path }: Row): boolean =>
   /^\/(v2|overviewpb|capturepb|v3\/overview|grpc\.reflection)/.test(path)
 
-export const jsonCall = (protocol: Protocol, route: string, request: object) => ({
+const jsonCall = (protocol: Protocol, route: string, request: object) => ({
   protocol,
   method: 'POST',
   path: `/v3/${route}`,
   body: Buffer.from(JSON.stringify(request)),
 })
 
+export function grpcCall(path: string, request: object): Omit<Call, 'hold'> {
+  const message = encoded(path, request)
+  const body = Buffer.concat([Buffer.alloc(5), message])
+  body.writeUInt32BE(message.length, 1)
+  return { protocol: 'gRPC', method: 'POST', path, body }
+}
+
 const grpcRows: readonly Row[] = [...METHOD_ROWS].flatMap(([path, rows]) =>
-  rows.map(({ request, ...row }) => {
-    const message = encoded(path, request)
-    const body = Buffer.concat([Buffer.alloc(5), message])
-    body.writeUInt32BE(message.length, 1)
-    return { ...row, protocol: 'gRPC', method: 'POST', path, body }
-  }),
+  rows.map(({ request, ...row }) => ({ ...row, ...grpcCall(path, request) })),
 )
 
 const jsonRows = (protocol: Protocol, routes = /./): readonly Row[] =>
@@ -157,7 +163,7 @@ function v2Rows(protocol: Protocol): readonly Row[] {
   const put = { protocol, method: 'PUT', body: Buffer.from('value=1') }
   return [
     { ...put, path: '/v2/keys/key', hold: 'request', statuses: [OK] },
-    { ...get, path: '/v2/keys/large', hold: 'response', statuses: [OK] },
+    { ...get, path: '/v2/keys/large', hold: 'response', statuses: [OK], bytesMin: LARGE_BYTES },
     { ...get, path: '/v2/keys/quiet?wait=true', hold: 'unbounded', statuses: undefined },
     {
       ...get,
@@ -172,6 +178,8 @@ function v2Rows(protocol: Protocol): readonly Row[] {
 export interface Group {
   readonly title: string
   readonly rows: readonly Row[]
+  /** Whether the calls pass through a `SlowLink`. */
+  readonly isLinkSlow?: boolean
 }
 
 /**
@@ -212,4 +220,40 @@ export const GROUPS: readonly Group[] = [
       },
     ],
   },
+]
+
+/** A response that fits into the socket buffers, so that the server has sent all of it. */
+const ONE_VALUE = { key: btoa('large/0') }
+const watchRows = grpcRows.filter(({ path }) => path === '/etcdserverpb.Watch/Watch')
+
+/** The response is sent before the signal, or after the client has confirmed GOAWAY. */
+function slowLinkGroups(call: Omit<Call, 'hold'>, others: readonly Row[] = []): readonly Group[] {
+  return (['response', 'request'] as const).map((hold) => ({
+    title: `a slow link: ${call.path} (${hold}) over ${call.protocol}${others.length > 0 ? ' with watches' : ''}`,
+    rows: [...others, { ...call, hold, statuses: [OK], bytesMin: LARGE_VALUE_BYTES }],
+    isLinkSlow: true,
+  }))
+}
+
+const GRPC_SLOW_LINK_GROUPS: readonly Group[] = [
+  ...slowLinkGroups(grpcCall('/etcdserverpb.KV/Range', ONE_VALUE)),
+  ...slowLinkGroups(grpcCall('/etcdserverpb.KV/RangeStream', ONE_VALUE), watchRows),
+]
+
+export const SLOW_LINK_GROUPS: readonly Group[] = [
+  ...GRPC_SLOW_LINK_GROUPS,
+  ...([NODE, 'HTTP/2', ...FAST_PATHS] as const).flatMap((protocol) =>
+    slowLinkGroups(jsonCall(protocol, 'kv/range', ONE_VALUE)),
+  ),
+]
+
+/** The gRPC proxy lacks some services, and implements a part of Cluster itself. */
+const PROXIED = /^\/(etcdserverpb\.(?!Cluster)|v3lockpb|v3electionpb)/
+
+export const PROXY_GROUPS: readonly Group[] = [
+  ...groupsOf(
+    'gRPC',
+    grpcRows.filter(({ path }) => PROXIED.test(path)),
+  ),
+  ...GRPC_SLOW_LINK_GROUPS,
 ]
