@@ -1,5 +1,6 @@
 import type { Socket } from 'node:net'
 import { join } from 'node:path'
+import { MemoryBudget } from '../../base/scheduling/memory-budget.js'
 import type { ServerConfig, TlsConfig } from '../../config/server-config.js'
 import { urlTexts } from '../../config/urls/server-url.js'
 import { parseMembers } from '../../core/membership/cluster-member.js'
@@ -17,7 +18,11 @@ import { V2Proxy } from '../../proxy/v2/v2-proxy.js'
 import { findCluster } from '../../server/bootstrap/discover-cluster.js'
 import { pageRulesOf } from '../../server/client-port/access-rules.js'
 import { UrlListeners } from '../../server/listeners/url-listeners.js'
+import { budgetBytes, memoryLimit } from '../../server/memory/memory-limit.js'
 import { identityOf } from '../../server/tls/identities.js'
+
+/** Sizes the budget of a proxy without a memory limit, which usually shares its host. */
+const DEFAULT_MEMORY_LIMIT_BYTES = 512 * 1024 * 1024
 
 /** Timeout for fetching the member list from a peer. */
 const MEMBERS_TIMEOUT_MS = 10_000
@@ -165,6 +170,9 @@ export async function startV2Proxy(start: V2ProxyStart): Promise<RunningV2Proxy>
     // Without a client certificate, the peer certificate is used for both.
     dial: dialOptions(config, isClientTlsEmpty ? peerTls : clientTls, clientTls.isAuto),
     ...pageRulesOf(config),
+    memoryBudget: new MemoryBudget(
+      budgetBytes(memoryLimit(config.memoryLimitBytes) ?? DEFAULT_MEMORY_LIMIT_BYTES),
+    ),
     entropy: systemEntropy,
     log,
   })

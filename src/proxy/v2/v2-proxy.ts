@@ -1,6 +1,7 @@
 import type { IncomingMessage, Server, ServerResponse } from 'node:http'
 import type { Socket } from 'node:net'
 import { failureText } from '../../base/failure-text.js'
+import type { MemoryBudget } from '../../base/scheduling/memory-budget.js'
 import { AccessControl, type AccessRules } from '../../net/http1/access-control.js'
 import { formatTarget, parseTarget } from '../../net/http1/request/go-path.js'
 import { FORM_BYTES_MAX, readBody } from '../../net/http1/request/read-body.js'
@@ -35,6 +36,8 @@ export interface V2ProxyOptions extends AccessRules {
   readonly readTimeoutMs: number
   /** How the members' client listeners are dialled. */
   readonly dial: DialOptions
+  /** Bounds the requests, whose bodies are buffered for a retry. Default: unlimited. */
+  readonly memoryBudget?: MemoryBudget | undefined
   readonly entropy: Entropy
   readonly log: Log
 }
@@ -60,7 +63,9 @@ export class V2Proxy {
       metrics: this.#metrics,
     })
     this.#access = new AccessControl(options)
-    this.server = createSerialServer({}, (request, response) => this.#handle(request, response))
+    this.server = createSerialServer({ budget: options.memoryBudget }, (request, response) =>
+      this.#handle(request, response),
+    )
   }
 
   /** Resolves after the first attempt to fetch the endpoints, even if it found none. */

@@ -1,5 +1,6 @@
 // Goal: requests and responses are forwarded unchanged, and failures get etcd's error texts.
 // Method: the proxy between real HTTP connections on loopback, with fake members.
+
 import { once } from 'node:events'
 import {
   createServer,
@@ -10,6 +11,7 @@ import {
 } from 'node:http'
 import { type AddressInfo, createServer as createTcpServer } from 'node:net'
 import { afterEach, describe, expect, onTestFinished, test } from 'vitest'
+import { MemoryBudget } from '../../../src/base/scheduling/memory-budget.js'
 import type { Log, LogFields } from '../../../src/ports/log.js'
 import { V2Proxy, type V2ProxyOptions } from '../../../src/proxy/v2/v2-proxy.js'
 import { configWith } from '../../config/every-flag/from-flags.js'
@@ -345,4 +347,15 @@ describe('the proxy itself', () => {
       body: '{"message":"httpproxy: failed to read request body: http: request body too large"}',
     })
   })
+})
+
+test('an upload that exceeds the memory budget is rejected, and releases its memory', async () => {
+  const memoryBudget = new MemoryBudget(1_000_000)
+  const base = await proxyTo([], { memoryBudget })
+  const response = await fetch(`${base}/v2/keys/a`, { method: 'PUT', body: 'v'.repeat(2_000_000) })
+  expect([response.status, await response.text()]).toEqual([
+    429,
+    expect.stringContaining('memory budget for requests'),
+  ])
+  await expect.poll(() => memoryBudget.bytesOf('requests')).toBe(0)
 })
