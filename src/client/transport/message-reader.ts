@@ -26,13 +26,15 @@ export function framedCompressed(message: Uint8Array): Buffer {
  */
 export class MessageReader {
   readonly #bytesMax: number
+  readonly #onLength: ((bytes: number) => void) | undefined
   readonly #prefix = new Uint8Array(PREFIX_BYTES)
   #prefixRead = 0
   #parts: Uint8Array[] = []
   #partsBytes = 0
   #length = 0
 
-  constructor(bytesMax: number) {
+  constructor(bytesMax: number, onLength?: (bytes: number) => void) {
+    this.#onLength = onLength
     this.#bytesMax = bytesMax
   }
 
@@ -80,6 +82,7 @@ export class MessageReader {
         status: STATUS.RESOURCE_EXHAUSTED,
         message: `grpc: received message larger than max (${this.#length} vs. ${this.#bytesMax})`,
       })
+    this.#onLength?.(this.#length)
   }
 
   #whole(last: Uint8Array): Uint8Array {

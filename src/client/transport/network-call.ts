@@ -79,10 +79,12 @@ export class NetworkCall implements ResponseConsumer {
   endpoint = ''
   /** Called once, when the call has finished. */
   onEnd: (() => void) | undefined
+  /** Called before a message is buffered. May throw to cancel the call. */
+  onMessageLength: ((bytes: number) => void) | undefined
 
   /** `begin` starts the stream that delivers its response to this call. */
   constructor(begin: (call: ResponseConsumer) => ClientStream, responseBytesMax: number) {
-    this.#messages = new MessageReader(responseBytesMax)
+    this.#messages = new MessageReader(responseBytesMax, (bytes) => this.onMessageLength?.(bytes))
     this.#stream = begin(this)
   }
 

@@ -24,6 +24,12 @@ export interface NetworkChannelOptions {
   readonly isCompressed?: boolean
 }
 
+/** An addition to a unary method, for the gRPC proxy. */
+interface ResponseLengthCheck {
+  /** Called before the response is buffered. If it throws, the call ends with that error. */
+  readonly onResponseLength?: (bytes: number) => void
+}
+
 const compress = (message: Uint8Array): Promise<Uint8Array> =>
   new Promise((resolve, reject) => {
     // Loaded on first use, to keep the start of etcdctl fast.
@@ -74,7 +80,7 @@ export class NetworkChannel implements ClientChannel {
   }
 
   async unary<Request, Response>(
-    called: CalledMethod<Request, Response>,
+    called: CalledMethod<Request, Response> & ResponseLengthCheck,
     request: Request,
     options: ChannelCallOptions = {},
   ): Promise<Response> {
@@ -95,6 +101,7 @@ export class NetworkChannel implements ClientChannel {
       try {
         const metadata = { ...options.metadata, ...coding }
         call = await this.#begin(called.path, metadata, deadline, movesLeft > 0 ? move : undefined)
+        call.onMessageLength = called.onResponseLength
         options.onSent?.()
         call.finish(message, isCompressed)
         return called.response.decode(await onlyMessage(call))

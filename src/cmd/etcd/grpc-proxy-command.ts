@@ -2,6 +2,7 @@ import { X509Certificate } from 'node:crypto'
 import { hostname } from 'node:os'
 import { join } from 'node:path'
 import { failureText } from '../../base/failure-text.js'
+import { MemoryBudget } from '../../base/scheduling/memory-budget.js'
 import type { FlagValues } from '../../cli/flag.js'
 import { writeError } from '../../cli/standard-output.js'
 import { parseSubCommand } from '../../cli/sub-command.js'
@@ -24,8 +25,11 @@ import { GrpcProxy } from '../../proxy/grpc/grpc-proxy.js'
 import { grpcProxyCommand, grpcProxyProblem } from '../../proxy/grpc/grpc-proxy-settings.js'
 import { discoverEndpoints } from '../../proxy/tcp/srv-endpoints.js'
 import { deliverOutput, drainCalls } from '../../server/client-port/call-drain.js'
+import { callMemoryOf } from '../../server/client-port/call-memory-of.js'
+import { ConnectionMemory } from '../../server/listeners/connection-memory.js'
 import { warnOfLimits } from '../../server/listeners/limit-warning.js'
 import { Listener, type Services } from '../../server/listeners/listener.js'
+import { budgetBytes, memoryLimit } from '../../server/memory/memory-limit.js'
 import { exitOnUncaughtErrors, printOutcome, stopOnSignals } from './process-exit.js'
 import { notifySystemd } from './systemd.js'
 
@@ -141,7 +145,12 @@ async function listenIdentity(
   })
 }
 
-function createProxy(values: FlagValues, endpoints: readonly string[], log: ProcessLog): GrpcProxy {
+function createProxy(
+  values: FlagValues,
+  endpoints: readonly string[],
+  log: ProcessLog,
+  memoryBudget: MemoryBudget,
+): GrpcProxy {
   return new GrpcProxy({
     cluster: clusterOf(values, endpoints),
     httpDial: httpDial(values),
@@ -155,6 +164,7 @@ function createProxy(values: FlagValues, endpoints: readonly string[], log: Proc
     resolverTtlSeconds: values.number('resolver-ttl'),
     syncIntervalMs: values.number('endpoints-auto-sync-interval'),
     hostname: hostname(),
+    memoryBudget,
     entropy: systemEntropy,
     log,
   })
@@ -169,10 +179,13 @@ async function start(values: FlagValues, log: ProcessLog): Promise<() => Promise
   const identity = await listenIdentity(values, address, log)
   if (values.isOn('insecure-skip-tls-verify'))
     log.warn('--insecure-skip-tls-verify: certificates of members are not verified; for tests only')
-  const proxy = createProxy(values, await findEndpoints(values, log), log)
+  const budget = new MemoryBudget(budgetBytes(memoryLimit(values.number('memory-limit'))))
+  const proxy = createProxy(values, await findEndpoints(values, log), log, budget)
   const grpc = new GrpcServer({
     methods: proxy.methods,
     limits: { receiveBytesMax: REQUEST_BYTES_MAX },
+    // The members enforce --max-txn-ops, and the proxy has no proposal queue that holds requests.
+    memory: { ...callMemoryOf(budget, 0), reservesRequest: () => false },
     http2Limits: {
       concurrentStreamsMax: streamsMaxOf(values.number('max-concurrent-streams')),
       keepaliveMinTimeMs: values.number('grpc-keepalive-min-time'),
@@ -189,7 +202,11 @@ async function start(values: FlagValues, log: ProcessLog): Promise<() => Promise
   const servicesOf = (targets: ConnectionTargets, isSecure = identity !== undefined): Services =>
     isSecure && identity !== undefined ? { secure: { identity, targets } } : { plain: targets }
   const common = { log, side: 'client' } as const
-  const listener = new Listener({ ...common, address: { kind: 'tcp', host, port: Number(port) } })
+  const listener = new Listener({
+    ...common,
+    address: { kind: 'tcp', host, port: Number(port) },
+    memory: new ConnectionMemory(budget, { hasTls: identity !== undefined }),
+  })
   listener.serve(
     servicesOf({ http1, http2: (socket, head) => grpc.handleConnection(socket, head) }),
   )

@@ -54,6 +54,11 @@ export const grpcProxyCommand: Command<true> = {
         textFlag('data-dir', 'directory of generated certificates', 'default.proxy'),
         numberFlag('max-send-bytes', 'largest message to a member, bytes', 1572864),
         numberFlag('max-recv-bytes', 'largest message from a member, bytes', 2147483647),
+        numberFlag(
+          'memory-limit',
+          "memory limit of the process, bytes (0: the container's limit)",
+          0,
+        ),
         durationFlag('grpc-keepalive-min-time', 'minimum interval between client pings', '5s'),
         durationFlag(
           'grpc-keepalive-interval',

@@ -1,4 +1,5 @@
 import { isDeepStrictEqual } from 'node:util'
+import { MemoryBudget } from '../../base/scheduling/memory-budget.js'
 import type { ClientOptions } from '../../client/client.js'
 import { ClientError } from '../../client/client-error.js'
 import { METHODS } from '../../client/methods.js'
@@ -22,6 +23,7 @@ import { ProxyMetrics } from './proxy-metrics.js'
 import { Registration } from './registration.js'
 import { AnonymousAccess } from './upstream/anonymous-access.js'
 import { KeyNamespace } from './upstream/key-namespace.js'
+import { LargeResponses } from './upstream/large-responses.js'
 import { LeaderWatch } from './upstream/leader-watch.js'
 import { Upstream } from './upstream/upstream.js'
 import { WatchBroadcasts } from './watch/watch-broadcasts.js'
@@ -54,6 +56,8 @@ export interface GrpcProxyOptions {
   /** Interval for updating the endpoints from the member list, ms; 0 = disabled. */
   readonly syncIntervalMs: number
   readonly hostname: string
+  /** Default: unlimited. */
+  readonly memoryBudget?: MemoryBudget
   readonly entropy: Entropy
   readonly log: Log
 }
@@ -75,7 +79,7 @@ export class GrpcProxy {
   /** Throws when no endpoint is given. */
   constructor(options: GrpcProxyOptions) {
     this.#options = options
-    const { isOrdered, log } = options
+    const { isOrdered, log, memoryBudget: budget = new MemoryBudget() } = options
     const namespace = new KeyNamespace(options.namespace)
     const metrics = new ProxyMetrics()
     const upstream = new Upstream(options.cluster)
@@ -92,7 +96,8 @@ export class GrpcProxy {
       this.#holder === undefined
         ? members
         : new LeasedKv({ members, protocol, holder: this.#holder, anonymous })
-    this.#kv = new KvProxy({ upstream, calls, anonymous, metrics, isOrdered })
+    const largeResponses = new LargeResponses(budget)
+    this.#kv = new KvProxy({ upstream, calls, anonymous, metrics, largeResponses, isOrdered })
     this.#broadcasts = new WatchBroadcasts({ client: upstream.client, namespace, metrics })
     this.#leader = new LeaderWatch(upstream.client)
     this.#registration = this.#createRegistration(namespace)

@@ -1,5 +1,6 @@
 // Goal: shared watches, leases and cached keys stay correct when a member is lost. Method: an
 // in-process member and proxy, with real clients.
+
 import { createHmac } from 'node:crypto'
 import { cpSync, mkdtempSync, readFileSync, renameSync, rmSync } from 'node:fs'
 import { type AddressInfo, createServer, type Server } from 'node:net'
@@ -9,6 +10,8 @@ import { fileURLToPath } from 'node:url'
 import { afterAll, beforeAll, expect, test, vi } from 'vitest'
 import { errors } from '../../../src/base/errors.js'
 import { revision } from '../../../src/base/ids.js'
+import { MemoryBudget } from '../../../src/base/scheduling/memory-budget.js'
+import { EtcdClient } from '../../../src/client/client.js'
 import { ClientError } from '../../../src/client/client-error.js'
 import { METHODS } from '../../../src/client/methods.js'
 import { connect, type SimpleClient } from '../../../src/client/simple-client.js'
@@ -16,7 +19,7 @@ import type { Changes } from '../../../src/client/watch/changes.js'
 import { GrpcServer } from '../../../src/net/grpc/server.js'
 import { GrpcProxy, type GrpcProxyOptions } from '../../../src/proxy/grpc/grpc-proxy.js'
 import { MemberKv } from '../../../src/proxy/grpc/kv/kv-calls.js'
-import { WatchCreateRequest } from '../../../src/wire/rpc.js'
+import { RangeRequest, RequestOp, WatchCreateRequest } from '../../../src/wire/rpc.js'
 import { MemoryLog } from '../../api/v2/memory-log.js'
 import { CALL_TIMEOUT_MS, startMember, type TestMember } from '../../client/test-member.js'
 import { expectWatchFrames } from '../../net/grpc/data-frames.js'
@@ -362,4 +365,31 @@ test('a lock that is held through the proxy is lost when its key is deleted', as
   const lock = await client.lock('proxied', { ttlSeconds: 3600 })
   await direct.delete(lock.key)
   await expect.poll(() => lock.lost.reason?.message).toMatch(/deleted/)
+})
+
+test('concurrent large reads that exceed the memory budget all complete, within the budget', async () => {
+  const value = 'v'.repeat(300_000)
+  for (const key of ['a', 'b', 'c']) await direct.put(`large/${key}`, value)
+  const memoryBudget = new MemoryBudget(3_000_000)
+  const { reserve } = MemoryBudget.prototype
+  let peakBytes = 0
+  memoryBudget.reserve = (use, bytes) => {
+    reserve.call(memoryBudget, use, bytes)
+    peakBytes = Math.max(peakBytes, memoryBudget.bytesOf('responses'))
+  }
+  const { endpoints, stop } = await startProxy({ memoryBudget })
+  const client = new EtcdClient({ endpoints })
+  ends.push(stop, () => client.close())
+  const range = RangeRequest.create({ key: Buffer.from('large/'), rangeEnd: Buffer.from('large0') })
+  const list = async () => (await client.call(METHODS.range, range)).kvs
+  const listInTxn = async () => {
+    const success = [RequestOp.create({ requestRange: range })]
+    return (await client.call(METHODS.txn, { success })).responses[0]?.responseRange?.kvs
+  }
+  const reads = Array.from({ length: 12 }, (_, at) => (at % 2 === 0 ? list() : listInTxn()))
+  for (const kvs of await Promise.all(reads))
+    expect(kvs?.map((kv) => Buffer.from(kv.value).toString() === value)).toEqual([true, true, true])
+  expect(peakBytes).toBeGreaterThan(900_000)
+  expect(peakBytes).toBeLessThanOrEqual(2_000_000)
+  expect(memoryBudget.bytesOf('responses')).toBe(0)
 })

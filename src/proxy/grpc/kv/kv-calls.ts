@@ -4,6 +4,13 @@ import { type Caller, callFailure, type Upstream } from '../upstream/upstream.js
 
 const service = (name: string): string => `/etcdserverpb.KV/${name}`
 
+const isReadOnly = ({ success, failure }: rpc.TxnRequest): boolean =>
+  [...success, ...failure].every(
+    ({ requestPut, requestDeleteRange, requestTxn }) =>
+      (requestPut ?? requestDeleteRange) === undefined &&
+      (requestTxn === undefined || isReadOnly(requestTxn)),
+  )
+
 /**
  * The KV service as clients see it: keys have no namespace prefix, and responses are encoded. An
  * implementation must copy a request's bytes if it needs them after it has returned its promise.
@@ -62,7 +69,7 @@ export class MemberKv implements KvCalls {
     const { upstream, isOrdered } = this.#options
     const attemptsMax = isOrdered ? 2 * upstream.client.endpoints.length + 1 : 1
     for (let attempt = 0; attempt < attemptsMax; attempt++) {
-      const response = await upstream.unary(service('Range'), encoded, caller)
+      const response = await upstream.read(service('Range'), encoded, caller)
       if (!isOrdered) return response
       const revision = rpc.RangeResponse.decode(response).header?.revision ?? 0
       if (revision >= this.#revision) {
@@ -97,7 +104,9 @@ export class MemberKv implements KvCalls {
   async txn(request: rpc.TxnRequest, caller: Caller): Promise<Uint8Array> {
     const { upstream, namespace, isOrdered } = this.#options
     const outer = rpc.TxnRequest.encode(namespace.outerTxn(request))
-    const response = await upstream.unary(service('Txn'), outer, caller)
+    const response = await (isReadOnly(request)
+      ? upstream.read(service('Txn'), outer, caller)
+      : upstream.unary(service('Txn'), outer, caller))
     if (namespace.isEmpty && !isOrdered) return response
     const decoded = rpc.TxnResponse.decode(response)
     if (isOrdered) this.#revision = Math.max(this.#revision, decoded.header?.revision ?? 0)

@@ -1,16 +1,24 @@
+import { isBytes } from '../../../base/any-realm.js'
 import { latin1FromBytes } from '../../../base/bytes/latin1.js'
 import { errors } from '../../../base/errors.js'
 import { ClientError } from '../../../client/client-error.js'
 import { unaryMethod } from '../../../net/grpc/typed-methods.js'
 import { monotonicMs } from '../../../platform/timers.js'
-import type { GrpcStatus, RpcMethod, UnaryCall } from '../../../ports/rpc.js'
+import type { ChunkedResponse, GrpcStatus, RpcMethod } from '../../../ports/rpc.js'
 import { ClientTxnRequest, TOO_DEEP_TXN } from '../../../wire/client-txn.js'
 import type { Codec } from '../../../wire/codec.js'
 import * as rpc from '../../../wire/rpc.js'
 import type { ProxyMetrics } from '../proxy-metrics.js'
 import type { AnonymousAccess } from '../upstream/anonymous-access.js'
+import { type LargeResponses, ResponseReservation } from '../upstream/large-responses.js'
 import { rawMessage } from '../upstream/raw-message.js'
-import { type Caller, callFailure, isAuthenticated, type Upstream } from '../upstream/upstream.js'
+import {
+  type Caller,
+  callerOfStream,
+  callFailure,
+  isAuthenticated,
+  type Upstream,
+} from '../upstream/upstream.js'
 import type { KvCalls } from './kv-calls.js'
 import { type KeyRange, RangeCache } from './range-cache.js'
 
@@ -24,7 +32,7 @@ const rangeOf = (request: {
   end: latin1FromBytes(request.rangeEnd),
 })
 
-type Call = UnaryCall<Uint8Array>
+type Call = NonNullable<Caller>
 
 interface KvProxyOptions {
   readonly upstream: Upstream
@@ -32,6 +40,7 @@ interface KvProxyOptions {
   readonly calls: KvCalls
   readonly anonymous: Pick<AnonymousAccess, 'isAllowed'>
   readonly metrics: ProxyMetrics
+  readonly largeResponses: LargeResponses
   /** `--experimental-serializable-ordering`: response revisions never decrease. */
   readonly isOrdered: boolean
 }
@@ -54,14 +63,20 @@ export class KvProxy {
       request: Codec<Request, never>,
       handle: (request: Request, call: Call) => Promise<Uint8Array>,
     ): RpcMethod =>
-      unaryMethod<Request, Uint8Array>({
+      unaryMethod<Request, Uint8Array | ChunkedResponse>({
         path: service(name),
         request,
-        response: rawMessage,
+        response: rawMessage as Codec<Uint8Array, Uint8Array | ChunkedResponse>,
+        inChunks: (response) => (isBytes(response) ? undefined : response),
         handle: (decoded, call) => {
-          handle(decoded, call).then(
-            (response) => call.reply(response),
-            (error) => call.fail(ClientError.from(error)),
+          const response = new ResponseReservation(this.#options.largeResponses, call)
+          const onCancel = (listener: () => void): void => call.onCancel(listener)
+          handle(decoded, Object.assign(callerOfStream(call), { onCancel, response })).then(
+            (bytes) => call.reply(response.isEmpty ? bytes : response.chunksOf(bytes)),
+            (error) => {
+              response.release()
+              call.fail(ClientError.from(error))
+            },
           )
         },
       })

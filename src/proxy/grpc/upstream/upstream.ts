@@ -2,8 +2,10 @@ import { isGoClient } from '../../../base/net/go-client.js'
 import type { CallOptions } from '../../../client/calls.js'
 import { type ClientOptions, EtcdClient } from '../../../client/client.js'
 import { ClientError } from '../../../client/client-error.js'
+import { outOfMemory } from '../../../net/grpc/call-failures.js'
 import type { CalledMethod } from '../../../net/grpc/client-channel.js'
 import type { CallContext, GrpcStatus } from '../../../ports/rpc.js'
+import type { ResponseReservation } from './large-responses.js'
 import { rawMessage } from './raw-message.js'
 
 /** Client metadata that is forwarded to members: auth token, leader requirement and API version. */
@@ -24,7 +26,7 @@ export const callFailure = (status: GrpcStatus, message: string): ClientError =>
  */
 export type Caller =
   | (Pick<CallContext, 'metadata' | 'deadlineMs' | 'isCancelled'> &
-      Partial<Pick<CallContext, 'onCancel'>>)
+      Partial<Pick<CallContext, 'onCancel'>> & { readonly response?: ResponseReservation })
   | undefined
 
 /** The client of a stream, as the caller of unary requests. */
@@ -99,5 +101,28 @@ export class Upstream {
     } finally {
       this.#unaryCount--
     }
+  }
+
+  /**
+   * Like `unary`, for a request that changes nothing. Only the response tells its length, so one
+   * that does not fit is cancelled, and requested again once its memory is reserved.
+   */
+  async read(path: string, request: Uint8Array, caller: Caller): Promise<Uint8Array> {
+    const reservation = caller?.response
+    if (reservation === undefined) return this.unary(path, request, caller)
+    let neededBytes = 0
+    const onResponseLength = (bytes: number): void => {
+      if (reservation.admit(bytes)) return
+      neededBytes = bytes
+      throw new ClientError(outOfMemory('responses'))
+    }
+    const method = { ...rawMethod(path), onResponseLength }
+    try {
+      return await this.client.call(method, request, optionsOf(caller))
+    } catch (error) {
+      if (neededBytes === 0) throw error
+    }
+    await reservation.wait(neededBytes)
+    return this.client.call(method, request, optionsOf(caller))
   }
 }
