@@ -82,6 +82,11 @@ export interface StreamCall<Response> extends CallContext {
    * Runs each time the queue has emptied after `send` returned false; replaces an earlier listener.
    */
   onDrain(listener: () => void): void
+  /**
+   * Backpressure for a handler that queues requests: while paused, the client gets no flow-control
+   * window. Requests within its remaining window still arrive. Only HTTP/2 calls can be paused.
+   */
+  setRequestsPaused?(isPaused: boolean): void
   /** Ends the call with status 0. Responses queued before are still sent. */
   end(): void
   /** Ends the call with another status, after the responses queued before. */

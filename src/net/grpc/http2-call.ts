@@ -55,6 +55,7 @@ export class Http2Call extends ServerCall implements StreamConsumer {
   #partial: PartialMessage | undefined
   /** Whether the request has a share of the upload window, or waits for one. */
   #isUpload = false
+  #areRequestsPaused = false
 
   constructor(
     host: CallHost,
@@ -89,6 +90,12 @@ export class Http2Call extends ServerCall implements StreamConsumer {
   /** Sends even pooled responses before the large responses of other calls. */
   keepPriority(): void {
     this.#stream.canBeBulk = false
+  }
+
+  setRequestsPaused(isPaused: boolean): void {
+    this.#areRequestsPaused = isPaused
+    if (isPaused) this.#stream.pauseReading()
+    else if (!this.isCongested) this.#stream.resumeReading()
   }
 
   onData(bytes: Uint8Array, start: number, end: number): void {
@@ -128,7 +135,7 @@ export class Http2Call extends ServerCall implements StreamConsumer {
 
   override onWritable(): void {
     this.#congestedRequests = 0
-    this.#stream.resumeReading()
+    if (!this.#areRequestsPaused) this.#stream.resumeReading()
     super.onWritable()
   }
 

@@ -104,7 +104,9 @@ export class GrpcProxy {
     const { hostname, advertiseUrl } = options
     this.methods = [
       ...this.#kv.methods,
-      unbounded(watchProxyMethod({ broadcasts: this.#broadcasts, members, leader: this.#leader })),
+      unbounded(
+        watchProxyMethod({ broadcasts: this.#broadcasts, members, leader: this.#leader, budget }),
+      ),
       ...leaseProxyMethods({ upstream, namespace, leader: this.#leader }),
       ...clusterProxyMethods({
         upstream,

@@ -2,6 +2,7 @@ import { latin1FromBytes } from '../../../base/bytes/latin1.js'
 import { errors } from '../../../base/errors.js'
 import { failureText } from '../../../base/failure-text.js'
 import { revision } from '../../../base/ids.js'
+import { type MemoryBudget, memoryRejection } from '../../../base/scheduling/memory-budget.js'
 import { ClientError } from '../../../client/client-error.js'
 import { STATUS } from '../../../net/grpc/status.js'
 import { bidiStreamMethod } from '../../../net/grpc/typed-methods.js'
@@ -29,8 +30,13 @@ const QUEUED_BYTES_MAX = 64 * 1024 * 1024
  * bytes.
  */
 const REPEATED_BYTES_MAX = 4096
-/** Maximum requests queued on one stream while an earlier one is checked. */
-const WAITING_REQUESTS_MAX = 4096
+/** Replaces `QUEUED_BYTES_MAX` while unread output has exhausted the memory budget. */
+const EXHAUSTED_QUEUED_BYTES_MAX = 1024 * 1024
+/** A stream is paused while the requests that wait for an earlier one take more memory. */
+const WAITING_BYTES_MAX = 1024 * 1024
+/** The objects of a queued request, and of a watch with its upstream watch, without their keys. */
+const REQUEST_BYTES = 768
+const WATCH_BYTES = 4096
 /** The watch id in the response to a rejected create request. */
 const NO_WATCH_ID = -1
 /** Why a member ends a watch when authentication is enabled, and when a password changes. */
@@ -43,7 +49,14 @@ export interface WatchProxyOptions {
   /** Used to check that a client may read the range it wants to watch. */
   readonly members: MemberKv
   readonly leader: LeaderWatch
+  readonly budget: MemoryBudget
 }
+
+const keyBytes = (request: rpc.WatchCreateRequest | undefined): number =>
+  request === undefined ? 0 : request.key.length + request.rangeEnd.length
+
+/** The keys are also part of the shared watch's name and of its upstream request. */
+const watchBytes = (request: rpc.WatchCreateRequest): number => WATCH_BYTES + 3 * keyBytes(request)
 
 /** Sends a response, with `events` as its already encoded events. */
 type Send = (response: rpc.WatchResponse, events?: Uint8Array) => void
@@ -83,6 +96,10 @@ class ProxiedWatch implements Receiver, WatchProgress {
 
   get key(): Uint8Array {
     return this.#request.key
+  }
+
+  get reservedBytes(): number {
+    return watchBytes(this.#request)
   }
 
   get startRevision(): number {
@@ -166,7 +183,7 @@ class WatchSession implements RequestListener<rpc.WatchRequest> {
   #largestBytes = 0
   readonly #counted = new WeakSet<ArrayBufferLike>()
   #nextId = 0
-  #waiting = 0
+  #waitingBytes = 0
   /** Requests are handled in order, though each may have to wait for a member. */
   #last: Promise<void> = Promise.resolve()
   #isClosed = false
@@ -186,11 +203,13 @@ class WatchSession implements RequestListener<rpc.WatchRequest> {
   }
 
   onRequest(request: rpc.WatchRequest): void {
-    if (this.#waiting >= WAITING_REQUESTS_MAX) {
-      this.#fail('too many requests are waiting')
+    const { budget } = this.#options
+    const bytes = REQUEST_BYTES + keyBytes(request.createRequest)
+    if (!budget.tryReserve('requests', bytes)) {
+      this.#fail(memoryRejection('requests'))
       return
     }
-    this.#waiting += 1
+    this.#countWaiting(bytes)
     const kept = copied(request)
     this.#last = this.#last
       .then(() => this.#handle(kept))
@@ -199,8 +218,14 @@ class WatchSession implements RequestListener<rpc.WatchRequest> {
         this.#call.fail({ status: STATUS.UNKNOWN, message: failureText(error) })
       })
       .finally(() => {
-        this.#waiting -= 1
+        budget.release('requests', bytes)
+        this.#countWaiting(-bytes)
       })
+  }
+
+  #countWaiting(bytes: number): void {
+    this.#waitingBytes += bytes
+    this.#call.setRequestsPaused?.(this.#waitingBytes > WAITING_BYTES_MAX)
   }
 
   /** Events continue until the client cancels, as on a member. */
@@ -255,6 +280,10 @@ class WatchSession implements RequestListener<rpc.WatchRequest> {
       this.#send(rejected(`etcdserver: a stream holds at most ${WATCHES_PER_STREAM_MAX} watches`))
       return
     }
+    if (!this.#options.budget.tryReserve('watches', watchBytes(request))) {
+      this.#send(rejected(memoryRejection('watches')))
+      return
+    }
     const send: Send = (response, events) => {
       const { logsInAfterUnavailable, needsCompactRevision } = this.#client
       if (response.canceled && logsInAfterUnavailable) {
@@ -265,7 +294,7 @@ class WatchSession implements RequestListener<rpc.WatchRequest> {
         const compactRevision = response.compactRevision || revision(watch.nextRevision)
         this.#send({ ...response, compactRevision })
       } else this.#send(response, events)
-      if (response.canceled) this.#watches.delete(watch.id)
+      if (response.canceled) this.#forget(watch)
     }
     const watch = new ProxiedWatch(this.#nextId, request, {
       send,
@@ -293,10 +322,14 @@ class WatchSession implements RequestListener<rpc.WatchRequest> {
   #cancel(id: number): void {
     const watch = this.#watches.get(id)
     if (watch === undefined) return
-    this.#watches.delete(id)
+    this.#forget(watch)
     this.#options.broadcasts.remove(watch)
     const header = watch.lastHeader
     this.#send(rpc.WatchResponse.create({ header, watchId: id, canceled: true }))
+  }
+
+  #forget({ id, reservedBytes }: ProxiedWatch): void {
+    if (this.#watches.delete(id)) this.#options.budget.release('watches', reservedBytes)
   }
 
   #send(response: rpc.WatchResponse, events?: Uint8Array): void {
@@ -310,8 +343,9 @@ class WatchSession implements RequestListener<rpc.WatchRequest> {
     const unreadBytes = Math.min(this.#heldBytes, this.#call.queuedBytes)
     this.#heldBytes = unreadBytes + bytes
     this.#largestBytes = Math.max(Math.min(this.#largestBytes, unreadBytes), bytes)
-    if (this.#heldBytes - this.#largestBytes > QUEUED_BYTES_MAX)
-      this.#fail('the client does not read')
+    const isExhausted = this.#options.budget.isExhausted('output')
+    const bytesMax = isExhausted ? EXHAUSTED_QUEUED_BYTES_MAX : QUEUED_BYTES_MAX
+    if (this.#heldBytes - this.#largestBytes > bytesMax) this.#fail('the client does not read')
     else this.#call.sendEncoded(events === undefined ? [head] : [head, events])
   }
 
@@ -325,8 +359,10 @@ class WatchSession implements RequestListener<rpc.WatchRequest> {
     this.#isClosed = true
     this.#release()
     this.#progress.cancel()
-    for (const watch of this.#watches.values()) this.#options.broadcasts.remove(watch)
-    this.#watches.clear()
+    for (const watch of this.#watches.values()) {
+      this.#options.broadcasts.remove(watch)
+      this.#forget(watch)
+    }
   }
 }
 

@@ -1,7 +1,9 @@
 // Goal: watches through the proxy continue after a half-close, as on a member. Method: call the
 // proxy's handler with a fake client and cluster.
+
 import { expect, test, vi } from 'vitest'
 import { revision } from '../../../../src/base/ids.js'
+import { MemoryBudget } from '../../../../src/base/scheduling/memory-budget.js'
 import type { EtcdClient } from '../../../../src/client/client.js'
 import { Feed } from '../../../../src/client/lease/feed.js'
 import type { RequestListener } from '../../../../src/ports/rpc.js'
@@ -51,7 +53,11 @@ class PlayedWatch {
 }
 
 /** A watch of `a` through the proxy, which the cluster confirms at revision 5. */
-async function watch(init: Parameters<typeof rpc.WatchCreateRequest.create>[0] = {}, agent = '') {
+async function watch(
+  init: Parameters<typeof rpc.WatchCreateRequest.create>[0] = {},
+  agent = '',
+  budgetBytes?: number,
+) {
   const stream = new PlayedWatch()
   const upstream = vi.fn((_request: { prevKv: boolean }) => stream)
   const options = {
@@ -61,6 +67,7 @@ async function watch(init: Parameters<typeof rpc.WatchCreateRequest.create>[0] =
       metrics: { watchersShared: () => undefined, responsesShared: () => undefined } as never,
     }),
     members: { mayRead: () => Promise.resolve() },
+    budget: new MemoryBudget(budgetBytes),
     leader: { guard: () => () => undefined },
   } as unknown as WatchProxyOptions
   const method = watchProxyMethod(options) as unknown as {
@@ -72,7 +79,7 @@ async function watch(init: Parameters<typeof rpc.WatchCreateRequest.create>[0] =
   listener.onRequest(rpc.WatchRequest.create({ createRequest }))
   await turn()
   await stream.respond(5, { created: true })
-  return { call, listener, stream, upstream }
+  return { call, listener, stream, upstream, budget: options.budget }
 }
 
 test('events continue after a half-close, and a cancel closes the upstream stream', async () => {
@@ -125,4 +132,41 @@ test('the limit on unread responses does not count the largest one', async () =>
     await stream.respond(6 + at, { events: [Event.create({ kv })] })
   }
   expect([sent, call.ending]).toEqual([[65, 0, 63], '8 the client does not read'])
+})
+
+const create = (key: string): rpc.WatchRequest =>
+  rpc.WatchRequest.create({
+    createRequest: rpc.WatchCreateRequest.create({ key: Buffer.from(key) }),
+  })
+
+test('a burst of requests pauses its stream until they are served', async () => {
+  const { call, listener, upstream, budget } = await watch()
+  upstream.mockImplementation(() => new PlayedWatch())
+  let isPaused = false
+  Object.assign(call, {
+    setRequestsPaused: (value: boolean) => {
+      isPaused = value
+    },
+  })
+  for (let at = 0; at < 5000; at++) listener.onRequest(create(`k${at}`))
+  expect(isPaused).toBe(true)
+  await turn()
+  expect([isPaused, call.ending, upstream.mock.calls.length]).toEqual([false, '', 5001])
+  call.cancel()
+  expect([budget.bytesOf('requests'), budget.bytesOf('watches')]).toEqual([0, 0])
+})
+
+test('the memory budget rejects a watch, and ends a stream that has unread events', async () => {
+  const { call, listener, stream, budget } = await watch({}, '', 100_000)
+  listener.onRequest(create('k'.repeat(20_000)))
+  await turn()
+  expect(call.responses.at(-1)?.cancelReason).toContain('memory budget for watches')
+  budget.reserve('output', 100_000)
+  for (const at of [6, 7, 8]) {
+    const value = new Uint8Array(1 << 20)
+    const kv = KeyValue.create({ key: Buffer.from('a'), modRevision: revision(at), value })
+    await stream.respond(at, { events: [Event.create({ kv })] })
+    Object.assign(call, { queuedBytes: call.queuedBytes + value.length })
+  }
+  expect(call.ending).toBe('8 the client does not read')
 })
