@@ -40,14 +40,25 @@ export class KeyRanges {
     this.#ends.set(first, last)
   }
 
-  hasKey(key: string): boolean {
+  /** The end of the range that contains the key; undefined if the key is not in the set. */
+  endAfter(key: string): string | undefined {
     const end = this.#ends.floor(key)?.value
-    return end !== undefined && key < end
+    return end !== undefined && key < end ? end : undefined
   }
+}
 
-  /** Whether all keys of the range are in the set. For an empty range, whether its start is. */
-  covers({ start, end }: KeyRange): boolean {
-    const ownEnd = this.#ends.floor(start)?.value
-    return ownEnd !== undefined && start < ownEnd && end <= ownEnd
+/** Whether each key of the range is in one of the sets. For an empty range, whether its start is. */
+export function coverTogether(sets: readonly KeyRanges[], { start, end }: KeyRange): boolean {
+  let from = start
+  for (;;) {
+    let reached = from
+    for (const set of sets) {
+      const setEnd = set.endAfter(from)
+      if (setEnd === undefined) continue
+      if (setEnd >= end) return true
+      if (setEnd > reached) reached = setEnd
+    }
+    if (reached === from) return false
+    from = reached
   }
 }

@@ -7,7 +7,7 @@ import { KeyRanges, keyRange } from './key-ranges.js'
 export type AccessType = 'read' | 'write'
 export type AllowedKeys = Readonly<Record<AccessType, KeyRanges>>
 
-/** The readable and the writable keys under the combined permissions of a user's roles. */
+/** The readable and the writable keys under a role's permissions. */
 export function allowedKeysOf(permissions: readonly Permission[]): AllowedKeys {
   const rangesOf = (other: Permission['permType']): KeyRanges =>
     new KeyRanges(

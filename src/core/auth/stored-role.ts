@@ -2,7 +2,13 @@ import type { DeferredBytes } from '../../base/bytes/deferred-bytes.js'
 import { latin1FromBytes } from '../../base/bytes/latin1.js'
 import { invariant } from '../../base/invariant.js'
 import { type Permission, Role } from '../../wire/mvccpb.js'
-import { isSameRange, type RangeBytes } from './permissions.js'
+import {
+  type AllowedKeys,
+  allowAlso,
+  allowedKeysOf,
+  isSameRange,
+  type RangeBytes,
+} from './permissions.js'
 import { SortedMap } from './sorted-map.js'
 
 const encodedBytesOf = (permission: Permission): number =>
@@ -17,6 +23,7 @@ export class StoredRole {
   /** The permissions that start at each key, in the order of their grants. */
   readonly #byKey = new SortedMap<Permission[]>()
   #rowBytes: number
+  #allowedKeys: AllowedKeys | undefined = undefined
 
   constructor(role: Role) {
     this.name = role.name
@@ -27,6 +34,12 @@ export class StoredRole {
   /** A copy. Cost: all permissions. */
   get permissions(): readonly Permission[] {
     return [...this.#byKey.values()].flat()
+  }
+
+  /** Computed on first use, and cached until the role loses a permission. */
+  get allowedKeys(): AllowedKeys {
+    this.#allowedKeys ??= allowedKeysOf(this.permissions)
+    return this.#allowedKeys
   }
 
   /** The value of the role's row. Valid until the next change, which must replace it. */
@@ -44,17 +57,18 @@ export class StoredRole {
    * Adds a permission, or changes the type of one with the same range. etcd compares only the first
    * permission with the same key, so another range that starts at that key is listed twice.
    */
-  grant(permission: Permission): 'added' | 'replaced' {
+  grant(permission: Permission): void {
     const held = this.#byKey.get(latin1FromBytes(permission.key)) ?? []
     const [first] = held
     this.#rowBytes += encodedBytesOf(permission)
     if (first === undefined || !isSameRange(first, permission)) {
       this.#append(permission)
-      return 'added'
+      if (this.#allowedKeys !== undefined) allowAlso(this.#allowedKeys, permission)
+      return
     }
     this.#rowBytes -= encodedBytesOf(first)
     held[0] = permission
-    return 'replaced'
+    this.#allowedKeys = undefined
   }
 
   /** Removes all permissions with this range. Returns whether there was one. */
@@ -68,7 +82,9 @@ export class StoredRole {
     }
     if (kept.length === 0) this.#byKey.delete(key)
     else this.#byKey.set(key, kept)
-    return kept.length < held.length
+    if (kept.length === held.length) return false
+    this.#allowedKeys = undefined
+    return true
   }
 
   #append(permission: Permission): void {

@@ -11,14 +11,8 @@ import type {
   AuthUserAddRequest,
   AuthUserChangePasswordRequest,
 } from '../../wire/rpc.js'
-import type { KeyRange } from './key-ranges.js'
-import {
-  type AccessType,
-  type AllowedKeys,
-  allowAlso,
-  allowedKeysOf,
-  isRange,
-} from './permissions.js'
+import { coverTogether, type KeyRange, type KeyRanges } from './key-ranges.js'
+import { type AccessType, isRange } from './permissions.js'
 import { StoredRole } from './stored-role.js'
 import {
   type AuthRow,
@@ -81,8 +75,6 @@ interface Account {
   readonly since: number
   readonly user: User
   readonly isAdmin: boolean
-  /** Computed on first use, and cached until one of its roles loses a permission. */
-  allowedKeys: AllowedKeys | undefined
 }
 
 const NO_PASSWORD = new Uint8Array(0)
@@ -195,12 +187,20 @@ export class V3AuthState implements AuthView {
 
   /** Whether a non-admin user has this access to a key. */
   mayTouchKey(name: string, key: string, access: AccessType): boolean {
-    return this.#allowedKeysOf(name)?.[access].hasKey(key) ?? false
+    for (const role of this.rolesOf(name) ?? []) {
+      if (this.#roles.get(role)?.allowedKeys[access].endAfter(key) !== undefined) return true
+    }
+    return false
   }
 
   /** Whether a non-admin user has this access to all keys of a range. */
   mayTouchRange(name: string, range: KeyRange, access: AccessType): boolean {
-    return this.#allowedKeysOf(name)?.[access].covers(range) ?? false
+    const sets: KeyRanges[] = []
+    for (const role of this.rolesOf(name) ?? []) {
+      const allowed = this.#roles.get(role)?.allowedKeys[access]
+      if (allowed !== undefined) sets.push(allowed)
+    }
+    return coverTogether(sets, range)
   }
 
   enable(): ErrorCode | undefined {
@@ -310,11 +310,7 @@ export class V3AuthState implements AuthView {
     if (role === undefined) return 'ROLE_NOT_FOUND'
     // Copy the bytes. They are views of a Raft entry, and would keep it in memory.
     const kept = { ...perm, key: perm.key.slice(), rangeEnd: perm.rangeEnd.slice() }
-    const isAdded = role.grant(kept) === 'added'
-    for (const account of this.#accountsWith(name)) {
-      if (isAdded && account.allowedKeys !== undefined) allowAlso(account.allowedKeys, kept)
-      else account.allowedKeys = undefined
-    }
+    role.grant(kept)
     this.#putRole(role)
     this.#bumpRevision()
     return undefined
@@ -324,19 +320,9 @@ export class V3AuthState implements AuthView {
     const role = this.#roles.get(request.role)
     if (role === undefined) return 'ROLE_NOT_FOUND'
     if (!role.revoke(request)) return 'PERMISSION_NOT_GRANTED'
-    for (const account of this.#accountsWith(request.role)) account.allowedKeys = undefined
     this.#putRole(role)
     this.#bumpRevision()
     return undefined
-  }
-
-  #allowedKeysOf(name: string): AllowedKeys | undefined {
-    const account = this.#accounts.get(name)
-    if (account === undefined) return undefined
-    account.allowedKeys ??= allowedKeysOf(
-      account.user.roles.flatMap((role) => this.#roles.get(role)?.permissions ?? []),
-    )
-    return account.allowedKeys
   }
 
   #cacheUser(user: User, since?: number): void {
@@ -355,7 +341,6 @@ export class V3AuthState implements AuthView {
       since: since ?? before?.since ?? 0,
       user,
       isAdmin,
-      allowedKeys: undefined,
     })
   }
 
@@ -363,10 +348,6 @@ export class V3AuthState implements AuthView {
   #putUser(user: User, since?: number): void {
     this.#cacheUser(user, since)
     this.#put('authUsers', userRow(user))
-  }
-
-  #accountsWith(role: string): readonly Account[] {
-    return [...this.#accounts.values()].filter(({ user }) => user.roles.includes(role))
   }
 
   #putRole({ name, row }: StoredRole): void {

@@ -2,7 +2,7 @@
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { bytesFromText as bytes } from '../../../src/base/bytes/byte-text.js'
-import { keyRange } from '../../../src/core/auth/key-ranges.js'
+import { coverTogether, keyRange } from '../../../src/core/auth/key-ranges.js'
 import {
   allowAlso,
   allowedKeysOf,
@@ -50,7 +50,9 @@ test('extending the allowed keys incrementally equals rebuilding them', () => {
       const extended = allowedKeysOf([])
       for (const one of permissions) allowAlso(extended, one)
       const [actual, expected] = [extended, allowedKeysOf(permissions)].map(({ read, write }) =>
-        ranges.map((range) => `${read.covers(range)} ${write.covers(range)}`).join(),
+        ranges
+          .map((range) => `${coverTogether([read], range)} ${coverTogether([write], range)}`)
+          .join(),
       )
       expect(actual).toBe(expected)
     }),
