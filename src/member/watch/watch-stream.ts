@@ -71,6 +71,11 @@ export class WatchStream {
   /** Watchers that wait for the client to read; allocated on first use. */
   #parked: Set<Watcher> | undefined = undefined
   #nextId = 0
+  /**
+   * The highest start revision of the watchers, as far as it is in the future. Undefined if that
+   * watcher has been removed.
+   */
+  #startRevisionMax: number | undefined = 0
   #queuedResponses = 0
   #queuedEvents = 0
   #controlBytes = 0
@@ -295,6 +300,8 @@ export class WatchStream {
       }),
     )
     this.#watchers.set(id, watcher)
+    if (startRevision > (this.#startRevisionMax ?? startRevision))
+      this.#startRevisionMax = startRevision
     this.#sendControl(this.#host.revision(), { watchId: id, created: true })
     this.#host.add(watcher)
   }
@@ -329,6 +336,9 @@ export class WatchStream {
 
   #drop(watcher: Watcher): void {
     this.#watchers.delete(watcher.id)
+    const isFuture = watcher.startRevision > this.#host.revision()
+    if (isFuture && watcher.startRevision === this.#startRevisionMax)
+      this.#startRevisionMax = undefined
     this.#host.remove(watcher)
   }
 
@@ -340,8 +350,12 @@ export class WatchStream {
   #answerProgressNow(): void {
     if (this.#watchers.size === 0 || this.unsyncedCount > 0 || this.#isBlocked) return
     if (this.#compactedIds.size > 0) return
-    const revision = this.#host.revision()
-    for (const watcher of this.#watchers.values()) if (!watcher.isSyncedAt(revision)) return
-    this.sendProgress(NO_WATCH_ID)
+    if (this.#startRevisionMax === undefined) {
+      this.#startRevisionMax = 0
+      for (const { startRevision } of this.#watchers.values())
+        this.#startRevisionMax = Math.max(this.#startRevisionMax, startRevision)
+    }
+    // See `Watcher.isSyncedAt`.
+    if (this.#startRevisionMax <= this.#host.revision()) this.sendProgress(NO_WATCH_ID)
   }
 }
