@@ -7,6 +7,7 @@ import {
 } from '../../base/bytes/buffer-pool.js'
 import { invariant } from '../../base/invariant.js'
 import type { MemoryBudget } from '../../base/scheduling/memory-budget.js'
+import { QUANTUM_MS } from '../../net/http2/framing/read-quantum.js'
 import { Writer } from '../../wire/writer.js'
 import { BODY, FRAME_HEADER_BYTES, writeUint32 } from './frame-header.js'
 import { FrameReader, type FrameReceiver } from './frame-reader.js'
@@ -230,15 +231,16 @@ export class FrameLink {
     }
     if (this.#waiting.length === 0) this.#drainListener?.()
     let receivedBytes = 0
+    const untilMs = performance.now() + QUANTUM_MS
     while (!this.#isClosed) {
-      const count = this.#reader.read()
+      const count = this.#reader.read(untilMs)
       if (count === 0) {
         if (this.#incoming.sleep(this.#reader.neededBytes)) return
         continue
       }
       if (this.#incoming.shouldWakeWriter()) this.#wakeup.wake()
       receivedBytes += count
-      if (receivedBytes < QUANTUM_BYTES) continue
+      if (receivedBytes < QUANTUM_BYTES && performance.now() <= untilMs) continue
       // Yield to the event loop.
       setImmediate(this.#resume)
       return

@@ -40,6 +40,8 @@ export class FrameReader {
   #space: Buffer = NO_SPACE
   /** Bytes of the body that have no part yet. */
   #bodyBytesLeft = 0
+  /** The frames of a batch for which there was no time. */
+  #undelivered: Uint8Array | undefined
 
   constructor(ring: RingReader, onFrame: FrameReceiver) {
     this.#ring = ring
@@ -51,8 +53,13 @@ export class FrameReader {
     return this.#space.length > 0 || this.#bodyBytesLeft > 0 ? 1 : FRAME_HEADER_BYTES
   }
 
-  /** Reads a batch of frames or a part of a body, and returns the number of bytes. */
-  read(): number {
+  /**
+   * Reads a batch of frames or a part of a body, and returns the number of bytes. The frames after
+   * `untilMs`, a time of `performance.now`, are delivered by the next call.
+   */
+  read(untilMs = Number.POSITIVE_INFINITY): number {
+    const undelivered = this.#undelivered
+    if (undelivered !== undefined) return this.#deliver(undelivered, untilMs)
     const usedBytes = this.#ring.usedBytes
     if (usedBytes < this.neededBytes) return 0
     if (this.#space.length === 0) {
@@ -65,7 +72,7 @@ export class FrameReader {
     const batch = this.#batch
     if (batch !== undefined && this.#space.length === 0) {
       this.#batch = undefined
-      this.#deliver(batch)
+      this.#deliver(batch, untilMs)
     }
     return count
   }
@@ -111,7 +118,9 @@ export class FrameReader {
     this.#space = Buffer.from(buffer, byteOffset, length)
   }
 
-  #deliver(bytes: Uint8Array): void {
+  /** Returns the size of the delivered frames. */
+  #deliver(bytes: Uint8Array, untilMs: number): number {
+    this.#undelivered = undefined
     const header = this.#header
     for (let at = 0; at < bytes.length; ) {
       const start = at + FRAME_HEADER_BYTES
@@ -123,6 +132,11 @@ export class FrameReader {
       at = start + readUint32(bytes, at)
       this.#onFrame(header, bytes, start, at)
       header.body = undefined
+      if (at < bytes.length && performance.now() > untilMs) {
+        this.#undelivered = bytes.subarray(at)
+        return at
+      }
     }
+    return bytes.length
   }
 }

@@ -51,33 +51,41 @@ describe('frames', () => {
     const anyChunk = fc.oneof(fc.integer({ min: 1, max: 12 }), fc.integer({ min: 1, max: 50_000 }))
     const anyChunks = fc.array(anyChunk, { maxLength: 12 })
     fc.assert(
-      fc.property(fc.array(anyKind, { maxLength: 8 }), anyChunks, (kinds, sizes) => {
-        const payloads = kinds.map(([, , size], at) => Buffer.alloc(size, `frame ${at}`))
-        const input = Buffer.concat(
-          kinds.map(([type, flags], at) => frame(type, flags, 1, payloads[at])),
-        )
-        const kept: Uint8Array[] = []
-        const reader = new FrameReader({
-          onFrame: (type, flags, _, bytes, start, end) => {
-            const isBorrowed = type === 0 && flags !== 8 && end - start === FRAME_BYTES_MAX
-            kept.push(isBorrowed ? bytes.slice(start, end) : bytes.subarray(start, end))
-          },
-          onFrameTooLarge: () => expect.unreachable(),
-          onBadPreface: () => expect.unreachable(),
-        })
-        reader.push(PREFACE)
-        let at = 0
-        for (const size of [...sizes, input.length]) {
-          const chunk = new Uint8Array(input.subarray(at, at + size))
-          at += size
-          reader.pushBorrowed(chunk)
-          chunk.fill(0xee)
-        }
-        expect(payloads.map((payload, n) => payload.equals(kept[n] as Uint8Array))).not.toContain(
-          false,
-        )
-        expect([kept.length, reader.isInsideFrame]).toEqual([kinds.length, false])
-      }),
+      fc.property(
+        fc.array(anyKind, { maxLength: 8 }),
+        anyChunks,
+        fc.func(fc.boolean()),
+        (kinds, sizes, draw) => {
+          const payloads = kinds.map(([, , size], at) => Buffer.alloc(size, `frame ${at}`))
+          const input = Buffer.concat(
+            kinds.map(([type, flags], at) => frame(type, flags, 1, payloads[at])),
+          )
+          const kept: Uint8Array[] = []
+          const reader = new FrameReader({
+            onFrame: (type, flags, _, bytes, start, end) => {
+              const isBorrowed = type === 0 && flags !== 8 && end - start === FRAME_BYTES_MAX
+              kept.push(isBorrowed ? bytes.slice(start, end) : bytes.subarray(start, end))
+            },
+            onFrameTooLarge: () => expect.unreachable(),
+            onBadPreface: () => expect.unreachable(),
+            shouldYield: () => draw(kept.length),
+          })
+          reader.push(PREFACE)
+          let at = 0
+          for (const size of [...sizes, input.length]) {
+            const chunk = new Uint8Array(input.subarray(at, at + size))
+            at += size
+            reader.pushBorrowed(chunk)
+            chunk.fill(0xee)
+            if (draw(at)) reader.resume()
+          }
+          while (reader.hasYielded) reader.resume()
+          expect(payloads.map((payload, n) => payload.equals(kept[n] as Uint8Array))).not.toContain(
+            false,
+          )
+          expect([kept.length, reader.isInsideFrame]).toEqual([kinds.length, false])
+        },
+      ),
     )
   })
 

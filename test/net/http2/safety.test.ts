@@ -46,6 +46,26 @@ afterEach(async () => {
 const repeat = (count: number, part: (at: number) => Uint8Array): Buffer =>
   Buffer.concat(Array.from({ length: count }, (_, at) => part(at)))
 
+test('slow requests from one read are spread over event-loop iterations, in order', async () => {
+  const handledPerIteration = new Set<number>()
+  // Each request takes 15 ms.
+  server = await startHelloServer({}, () => 15 * (server?.state.requests.length ?? 0))
+  const sample = (): void => {
+    handledPerIteration.add(server.state.requests.length)
+    if (server.state.requests.length < 8) setImmediate(sample)
+  }
+  sample()
+  const client = RawClient.open(server.port)
+  const idOf = (at: number) => 2 * at + 1
+  client.send(
+    repeat(8, (at) => Buffer.concat([headers(idOf(at), OPEN), data(idOf(at), 1, FLAG.END_STREAM)])),
+  )
+  expect(await client.streamEnd(idOf(7))).toBe('end')
+  expect([...handledPerIteration]).toEqual(expect.arrayContaining([4, 6]))
+  expect(await client.sync()).toBe(true)
+  client.close()
+})
+
 describe('floods', () => {
   const floods: readonly (readonly [string, Partial<Http2Limits>, () => Uint8Array, string])[] = [
     ['pings', { pingsMax: 50 }, () => repeat(51, () => PING), 'too_many_pings'],

@@ -1,7 +1,7 @@
 // Goal: frames arrive complete and in order for any frame and ring buffer size, and the other side
 // is woken once per event-loop iteration. Method: two ends in one thread, over ring buffers much
 // smaller than the data.
-import { expect, test } from 'vitest'
+import { expect, onTestFinished, test, vi } from 'vitest'
 import { RingReader, RingWriter, ringMemory } from '../../../src/server/workers/ring-buffer.js'
 import { sendResponse } from '../../../src/server/workers/stream-responses.js'
 import { until } from '../../support/until.js'
@@ -76,4 +76,23 @@ test('a response shared by many calls is written once, followed by their slots',
     [0, []],
   ])
   expect(rings.thread).toBe(1)
+})
+
+test('slow frames of one batch are spread over event-loop iterations, in order', async () => {
+  const seen: (number | 'iteration')[] = []
+  const now = vi.spyOn(performance, 'now').mockImplementation(() => 15 * seen.length)
+  onTestFinished(() => now.mockRestore())
+  const { thread } = linkPair({
+    thread: none,
+    member: ({ id }) => {
+      seen.push(id)
+      if (id === 1) setImmediate(() => seen.push('iteration'))
+    },
+  })
+  for (let id = 1; id <= 4; id++) {
+    thread.begin(1, 0, 0, id, 0)
+    thread.end()
+  }
+  await until(() => seen.length === 5)
+  expect(seen).toEqual([1, 2, 'iteration', 3, 4])
 })

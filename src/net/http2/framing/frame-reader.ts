@@ -18,6 +18,8 @@ export interface FrameSink {
   onFrameTooLarge(type: number, streamId: number, length: number): void
   /** The first bytes are not HTTP/2; reading has stopped. */
   onBadPreface(): void
+  /** Asked after a DATA frame. On true, all further input waits for `FrameReader.resume`. */
+  shouldYield?(): boolean
 }
 
 const FULL_FRAME_BYTES = FRAME_HEADER_BYTES + FRAME_BYTES_MAX
@@ -47,6 +49,8 @@ export class FrameReader {
   #partial: Uint8Array | undefined
   #partialRead = 0
   #isStopped = false
+  /** The input after the sink has yielded; undefined while it is reading. */
+  #postponed: Uint8Array[] | undefined
 
   /** `from` is the side that sends the frames. Only a client sends the preface before them. */
   constructor(sink: FrameSink, from: 'client' | 'server' = 'client') {
@@ -60,9 +64,22 @@ export class FrameReader {
     return this.#partial !== undefined
   }
 
+  /** Whether input waits for `resume`. The caller must limit how much more it pushes. */
+  get hasYielded(): boolean {
+    return this.#postponed !== undefined
+  }
+
+  /** Continues with the input that has waited, until the sink yields again. */
+  resume(): void {
+    const chunks = this.#postponed ?? []
+    this.#postponed = undefined
+    for (const chunk of chunks) this.push(chunk)
+  }
+
   /** Stops parsing and discards all further input. */
   stop(): void {
     this.#isStopped = true
+    this.#postponed = undefined
     this.#partial = undefined
   }
 
@@ -75,6 +92,10 @@ export class FrameReader {
     }
     const end = chunk.length
     while (at < end && !this.#isStopped) {
+      if (this.#postponed !== undefined) {
+        this.#postponed.push(chunk.subarray(at))
+        return
+      }
       if (this.#partial !== undefined) {
         at = this.#continuePartial(this.#partial, chunk, at)
         continue
@@ -94,14 +115,17 @@ export class FrameReader {
         return
       }
       at = payload + length
+      const type = chunk[payload - 6] ?? 0
       this.#sink.onFrame(
-        chunk[payload - 6] ?? 0,
+        type,
         chunk[payload - 5] ?? 0,
         readStreamId(chunk, payload - 4),
         chunk,
         payload,
         at,
       )
+      const mayYield = type === FRAME.DATA && at < end && !this.#isStopped
+      if (mayYield && this.#sink.shouldYield?.() === true) this.#postponed = []
     }
   }
 
@@ -111,6 +135,10 @@ export class FrameReader {
    */
   pushBorrowed(chunk: Uint8Array): void {
     for (let at = 0; at < chunk.length && !this.#isStopped; ) {
+      if (this.#postponed !== undefined) {
+        this.#postponed.push(new Uint8Array(chunk.subarray(at)))
+        return
+      }
       if (this.#partial !== undefined) {
         at = this.#continuePartial(this.#partial, chunk, at)
         continue

@@ -2,6 +2,8 @@ import type { Duplex } from 'node:stream'
 
 /** Bytes read from one connection before it yields to the event loop. */
 const QUANTUM_BYTES = 256 * 1024
+/** The time for the requests of one read, after which the rest waits for the next iteration. */
+export const QUANTUM_MS = 20
 
 /**
  * Pauses a socket until the next event-loop iteration after each quantum. Otherwise Node.js reads
@@ -9,20 +11,28 @@ const QUANTUM_BYTES = 256 * 1024
  */
 export class ReadQuantum {
   readonly #socket: Pick<Duplex, 'pause' | 'resume'>
+  readonly #onNext: (() => void) | undefined
   #bytes = 0
   /** The quantum is used up, and the next one is scheduled. */
   #isExhausted = false
   #isHeld = false
   #isPauseScheduled = false
 
-  constructor(socket: Pick<Duplex, 'pause' | 'resume'>) {
+  /** `onNext` is called at the start of each further quantum, before the socket is read again. */
+  constructor(socket: Pick<Duplex, 'pause' | 'resume'>, onNext?: () => void) {
     this.#socket = socket
+    this.#onNext = onNext
   }
 
   /** Counts bytes that were read and processed. */
   onRead(bytes: number): void {
     this.#bytes += bytes
-    if (this.#bytes < QUANTUM_BYTES || this.#isExhausted) return
+    if (this.#bytes >= QUANTUM_BYTES) this.exhaust()
+  }
+
+  /** Ends the quantum. */
+  exhaust(): void {
+    if (this.#isExhausted) return
     this.#isExhausted = true
     this.#socket.pause()
     setImmediate(this.#next)
@@ -50,6 +60,7 @@ export class ReadQuantum {
   readonly #next = (): void => {
     this.#bytes = 0
     this.#isExhausted = false
-    if (!this.#isHeld) this.#socket.resume()
+    this.#onNext?.()
+    if (!this.#isHeld && !this.#isExhausted) this.#socket.resume()
   }
 }

@@ -6,7 +6,7 @@ import { readIntoSharedBuffer } from '../../../runtime/shared-read-buffer.js'
 import type { FlushQueue } from '../framing/flush-queue.js'
 import { FrameReader, type FrameSink } from '../framing/frame-reader.js'
 import type { QueuedOutput } from '../framing/queued-output.js'
-import { ReadQuantum } from '../framing/read-quantum.js'
+import { QUANTUM_MS, ReadQuantum } from '../framing/read-quantum.js'
 import { Sender, type SenderOwner } from '../framing/sender.js'
 import { serverSettings } from '../framing/settings-frame.js'
 import { TrafficCounters } from '../framing/traffic-counters.js'
@@ -139,7 +139,9 @@ export class Http2Connection<Parsed> implements FrameSink, SenderOwner, StreamHo
     this.#sender = sender
     this.#streams = streams
     this.#reader = new FrameReader(this)
-    this.#readQuantum = new ReadQuantum(socket)
+    this.#readQuantum = new ReadQuantum(socket, () => {
+      if (this.#reader.hasYielded) this.#onChunk(undefined)
+    })
     const { application } = options
     this.#requests = new RequestFrames({ limits, application, sender, streams, flood, host: this })
     this.#probe = new BandwidthProbe(sender)
@@ -335,6 +337,10 @@ export class Http2Connection<Parsed> implements FrameSink, SenderOwner, StreamHo
     throw protocolError('the connection preface is not valid')
   }
 
+  shouldYield(): boolean {
+    return this.#options.nowMs() - this.#lastReadMs > QUANTUM_MS
+  }
+
   beforeFlush(): void {
     this.#streams.resetResponded()
     if (this.#probe.isPending) this.#probe.maybeAcknowledge()
@@ -367,7 +373,8 @@ export class Http2Connection<Parsed> implements FrameSink, SenderOwner, StreamHo
     this.#requests.narrowWindows()
   }
 
-  #onChunk(chunk: Uint8Array, isBorrowed = false): void {
+  /** Without a chunk, it continues with the input that the previous quantum had no time for. */
+  #onChunk(chunk: Uint8Array | undefined, isBorrowed = false): void {
     if (this.#state === 'closing' || this.#state === 'closed') return
     this.#clock.nowMs = this.#options.nowMs()
     this.#lastReadMs = this.#clock.nowMs
@@ -375,7 +382,8 @@ export class Http2Connection<Parsed> implements FrameSink, SenderOwner, StreamHo
     const sender = this.#sender
     sender.isHeld = true
     try {
-      if (isBorrowed) this.#reader.pushBorrowed(chunk)
+      if (chunk === undefined) this.#reader.resume()
+      else if (isBorrowed) this.#reader.pushBorrowed(chunk)
       else this.#reader.push(chunk)
     } catch (error) {
       this.#onFailure(error)
@@ -383,7 +391,8 @@ export class Http2Connection<Parsed> implements FrameSink, SenderOwner, StreamHo
       sender.isHeld = false
     }
     if (sender.hasOutput) sender.flush()
-    this.#readQuantum.onRead(chunk.length)
+    if (this.#reader.hasYielded) this.#readQuantum.exhaust()
+    else this.#readQuantum.onRead(chunk?.length ?? 0)
     if (this.#sharedBuffer !== 'wanted' || this.#socket.readableLength > 0) return
     this.#sharedBuffer = 'tried'
     readIntoSharedBuffer(this.#socket, (bytes) => this.#onChunk(bytes, true))
