@@ -54,6 +54,8 @@ export interface ReactionsOptions
 export class Reactions {
   readonly #options: ReactionsOptions
   #hasFailed = false
+  /** The changes of the unfinished entry that the tenants have counted. */
+  #countedChanges = 0
 
   constructor(options: ReactionsOptions) {
     this.#options = options
@@ -106,13 +108,23 @@ export class Reactions {
     supervisor.decideNow()
   }
 
+  /** A slice of a v3 request was applied. The usage of tenants follows the key index. */
+  onV3Slice(entry: V3Request): void {
+    const changes = this.#options.current.state.store.openChanges
+    if (changes === undefined) return
+    mark('member/entry-sliced')
+    this.#options.tenants.active?.changed(entry.operation, changes, this.#countedChanges)
+    this.#countedChanges = changes.length
+  }
+
   /** A v3 request was applied. */
   onV3Applied(entry: V3Request, { events: changes, isOverQuota }: Applied): void {
     const { compactor, events, hub, leases, noSpace, supervisor, tenants } = this.#options
     const { alarms, store } = this.#options.current.state
     if (changes.length > 0) {
       hub.notify(store.currentRevision, changes)
-      tenants.active?.changed(entry.operation, changes)
+      tenants.active?.changed(entry.operation, changes, this.#countedChanges)
+      this.#countedChanges = 0
     }
     if (entry.operation === 'leaseRevoke') leases.onRevoked(leaseId(entry.request.ID))
     if (entry.operation === 'compaction') {
@@ -154,6 +166,7 @@ export class Reactions {
     mark('member/snapshot-installed')
     const { authEvents, compactor, events, hub, id: self, network, reads, tenants } = this.#options
     const old = this.#options.current.state
+    this.#countedChanges = 0
     const before = old.membership.memberIds()
     events.clusterVersionRestored(old.membership.version, state.membership.version)
     state.store.counts.addAll(old.store.counts)

@@ -284,15 +284,6 @@ export function isKeyChange(data: Uint8Array): boolean {
   return KEY_CHANGE_TAGS.includes(operationTag(data))
 }
 
-const TXN_TAG = (InternalRaftRequest.fields.txn?.number ?? 0) * 8 + 2
-const REVOKE_TAG = (InternalRaftRequest.fields.leaseRevoke?.number ?? 0) * 8 + 2
-
-/** Like `isKeyChange`, for transactions and lease revokes. */
-export function isTxnOrRevoke(data: Uint8Array): boolean {
-  const tag = operationTag(data)
-  return tag === TXN_TAG || tag === REVOKE_TAG
-}
-
 function operationTag(data: Uint8Array): number | undefined {
   if (data[0] !== ID_TAG) return data[0]
   let at = 1

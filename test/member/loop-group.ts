@@ -142,6 +142,7 @@ export class LoopMember {
       apply: (entry) => {
         this.story.push(`apply ${textOf(entry) || '-'}`)
         this.applied.push(textOf(entry))
+        return true
       },
       backendKeepsUp: (resume) => {
         if (this.isStoreFull) this.resume = resume

@@ -1,6 +1,8 @@
 // Goal: decoding terminates for any transaction nesting depth, and every supported depth is served.
 // Method: pass transactions of exact depths to all code that inspects them.
+
 import { expect, test } from 'vitest'
+import { runAtOnce } from '../../src/base/scheduling/sliced-work.js'
 import { txnCost } from '../../src/core/apply/request-cost.js'
 import { checkTxnRequest } from '../../src/core/mvcc/txn/txn-checks.js'
 import { applyTxn } from '../../src/core/mvcc/txn/txn-request.js'
@@ -20,7 +22,7 @@ test('a transaction at the maximum depth passes all checks', async () => {
   expect(checkTxnRequest(request, TXN_NESTING_MAX)).toBeUndefined()
   expect(txnCost(request)).toBe(256 + 'deepv'.length)
   const { store } = await openFixture()
-  const applied = applyTxn(store, request, () => false)
+  const applied = runAtOnce(applyTxn(store, request, () => false))
   expect(store.countNow('deep', '')).toBe(1)
   if (applied.kind !== 'done') throw new Error(applied.code)
   const response = TxnResponse.decode(TxnResponse.encode(applied.response))

@@ -9,7 +9,6 @@ import { allocatePadded } from '../../src/wire/padded-buffer.js'
 import {
   type EntryRequest,
   isKeyChange,
-  isTxnOrRevoke,
   type Operation,
   openEntry,
   openOperation,
@@ -59,14 +58,6 @@ test('isKeyChange detects exactly the key changes without decoding, also after a
   expect([[], [8], [8, 0x80]].map((bytes) => isKeyChange(Uint8Array.from(bytes)))).not.toContain(
     true,
   )
-})
-
-test('isTxnOrRevoke detects transactions, but no other key change', () => {
-  const header = RequestHeader.create({ ID: requestId(1n) })
-  const sealed = (['put', 'deleteRange', 'txn'] as const).map((operation) =>
-    sealEncoded(operation, new Uint8Array(), header),
-  )
-  expect(sealed.map(isTxnOrRevoke)).toEqual([false, false, true])
 })
 
 describe('the Raft log of etcd 3.4.23', () => {

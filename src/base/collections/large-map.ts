@@ -1,7 +1,9 @@
 import { threshold } from '../fault-injection/buggify.js'
 
 /** A shard with more entries is split. Sorting or copying one takes a few milliseconds. */
-const SHARD_ENTRIES_MAX = 8192
+const SHARD_ENTRIES_MAX = 8191
+/** Number of keys from which a split estimates the median. */
+const SAMPLE_SIZE = 32
 
 const NO_BOUNDS: readonly never[] = []
 
@@ -79,7 +81,7 @@ export class LargeMap<Key extends string | bigint, Value> {
 
   /** All keys in ascending order, in chunks. Each chunk is sorted only when it is requested. */
   *sortedKeyChunks(): Generator<Key[], void> {
-    for (const shard of this.#shards) if (shard.size > 0) yield sortedKeys(shard)
+    for (const shard of this.#shards) if (shard.size > 0) yield [...shard.keys()].sort(compareKeys)
   }
 
   #shard(index: number): Map<Key, Value> {
@@ -101,18 +103,17 @@ export class LargeMap<Key extends string | bigint, Value> {
   /** Both halves are new, because a `Map` keeps its capacity until it is a quarter full. */
   #split(index: number): void {
     const shard = this.#shard(index)
-    const keys = sortedKeys(shard)
-    const middle = keys.length >>> 1
+    const stride = Math.ceil(shard.size / SAMPLE_SIZE)
+    const sample = [...shard.keys()].filter((_, at) => at % stride === 0).sort(compareKeys)
+    const bound = sample[sample.length >>> 1] as Key
     const [lower, upper] = [new Map<Key, Value>(), new Map<Key, Value>()]
-    keys.forEach((key, at) => {
-      const half = at < middle ? lower : upper
-      half.set(key, shard.get(key) as Value)
+    shard.forEach((value, key) => {
+      const half = key < bound ? lower : upper
+      half.set(key, value)
     })
     this.#shards = this.#shards.toSpliced(index, 1, lower, upper)
-    this.#bounds = this.#bounds.toSpliced(index, 0, keys[middle] as Key)
+    this.#bounds = this.#bounds.toSpliced(index, 0, bound)
   }
 }
 
-function sortedKeys<Key extends string | bigint>(shard: ReadonlyMap<Key, unknown>): Key[] {
-  return [...shard.keys()].sort((a, b) => (a < b ? -1 : 1))
-}
+const compareKeys = (a: string | bigint, b: string | bigint): number => (a < b ? -1 : 1)

@@ -50,6 +50,7 @@ export const COVERAGE_MARKS = [
   'member/clients-take-turns',
   'member/commit-proven',
   'member/deletion-waits',
+  'member/entry-sliced',
   'member/fast-failover',
   'member/forwarded-waits',
   'member/lease-awaits-revoke',
@@ -86,7 +87,6 @@ export type ThresholdName =
   | 'admission/batch-quanta'
   | 'admission/loaded-rounds'
   | 'large-map/shard-entries'
-  | 'lease/step-keys'
   | 'member/answered-read-rounds'
   | 'member/forwarded-bytes'
   | 'member/proposal-buckets'
@@ -118,8 +118,8 @@ export type ThresholdName =
   | 'txn/immediate-bytes'
   | 'txn/immediate-keys'
   | 'txn/referenced-bytes'
+  | 'txn/slice-keys'
   | 'txn/step-keys'
-  | 'txn/unprepared-reads'
   | 'v2/expiry-step-nodes'
   | 'wal/batch-bytes'
   | 'wal/bulk-bytes'

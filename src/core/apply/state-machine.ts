@@ -1,13 +1,16 @@
 import type { ErrorCode } from '../../base/errors.js'
 import { type LeaseId, leaseId } from '../../base/ids.js'
 import { exhaustive, invariant } from '../../base/invariant.js'
+import type { SlicedWork } from '../../base/scheduling/sliced-work.js'
 import type { V3Request } from '../../wire/raft-envelope.js'
 import type {
   AlarmRequest,
   CompactionRequest,
+  DeleteRangeRequest,
   LeaseCheckpointRequest,
   LeaseGrantRequest,
   RangeRequest,
+  TxnRequest,
 } from '../../wire/rpc.js'
 import { authorizeEntry } from '../auth/authorize.js'
 import type { V3AuthState } from '../auth/v3-auth-state.js'
@@ -70,6 +73,8 @@ const failedWith = (code: ErrorCode): Applied => ({
 export class StateMachine {
   readonly #parts: StateMachineParts
   readonly #leaseExists = (lease: LeaseId): boolean => this.#parts.lessor.has(lease)
+  /** The rest of the request that is being applied. */
+  #unfinished: SlicedWork<Applied> | undefined = undefined
 
   constructor(parts: StateMachineParts) {
     this.#parts = parts
@@ -78,11 +83,16 @@ export class StateMachine {
   /**
    * Applies one v3 request. `isAwaited` is false if no client of this member waits for the
    * response, whose key-values are then not read. It affects neither the state nor any error.
+   *
+   * A large request is applied in slices. If more remain, the result is undefined: call it again
+   * with the same request, before any other. Only the last slice changes the revision and the backend.
    */
-  apply(entry: V3Request, nowMs: number, isAwaited = true): Applied {
+  apply(entry: V3Request, nowMs: number, isAwaited = true): Applied | undefined {
     const { store } = this.#parts
     const before = store.currentRevision
-    const applied = this.#execute(entry, nowMs, isAwaited)
+    const work = this.#unfinished ?? this.#execute(entry, nowMs, isAwaited)
+    const applied = 'outcome' in work ? work : this.#runSlice(work)
+    if (applied === undefined) return undefined
     const after = store.currentRevision
     invariant(
       after === (applied.events.length > 0 ? before + 1 : before),
@@ -101,16 +111,10 @@ export class StateMachine {
     return applied
   }
 
-  /**
-   * Does the slow part of the request that is applied next, without changing any state. Returns
-   * false if it was interrupted: call it again in a later event-loop iteration.
-   */
-  prepare(entry: V3Request): boolean {
-    const { lessor, store } = this.#parts
-    if (entry.operation === 'txn') return store.prepareTxn(entry.request)
-    if (entry.operation !== 'leaseRevoke') return true
-    const attached = lessor.keySpan(leaseId(entry.request.ID))
-    return attached === undefined || store.leasedKeys.prepare(attached)
+  #runSlice(work: SlicedWork<Applied>): Applied | undefined {
+    const next = work.next()
+    this.#unfinished = next.done === true ? undefined : work
+    return next.done === true ? next.value : undefined
   }
 
   /**
@@ -124,7 +128,7 @@ export class StateMachine {
     }
   }
 
-  #execute(entry: V3Request, nowMs: number, isAwaited: boolean): Applied {
+  #execute(entry: V3Request, nowMs: number, isAwaited: boolean): Applied | SlicedWork<Applied> {
     const { alarms } = this.#parts
     if (alarms.isActive('CORRUPT') && isRejectedWhenCorrupt(entry.operation)) {
       return failedWith('CORRUPT')
@@ -140,13 +144,9 @@ export class StateMachine {
         return withQuota(fromWrite(written), isOverQuota)
       }
       case 'deleteRange':
-        return fromWrite(applyDeleteRange(store, entry.request, isAwaited))
-      case 'txn': {
-        const cost = txnCost(entry.request)
-        const isOverQuota = cost > 0 && !this.#parts.hasCapacityFor(cost)
-        const written = applyTxn(store, entry.request, this.#leaseExists, isAwaited)
-        return withQuota(fromWrite(written), isOverQuota)
-      }
+        return this.#deleteRange(entry.request, isAwaited)
+      case 'txn':
+        return this.#txn(entry.request, isAwaited)
       case 'range':
         return this.#range(entry.request, isAwaited)
       case 'compaction':
@@ -199,6 +199,17 @@ export class StateMachine {
     return typeof result === 'string' ? failedWith(result) : this.#done(result)
   }
 
+  *#deleteRange(request: DeleteRangeRequest, isAwaited: boolean): SlicedWork<Applied> {
+    return fromWrite(yield* applyDeleteRange(this.#parts.store, request, isAwaited))
+  }
+
+  *#txn(request: TxnRequest, isAwaited: boolean): SlicedWork<Applied> {
+    const cost = txnCost(request)
+    const isOverQuota = cost > 0 && !this.#parts.hasCapacityFor(cost)
+    const written = yield* applyTxn(this.#parts.store, request, this.#leaseExists, isAwaited)
+    return withQuota(fromWrite(written), isOverQuota)
+  }
+
   #range(request: RangeRequest, isAwaited: boolean): Applied {
     const { store } = this.#parts
     store.counts.ranges++
@@ -226,12 +237,14 @@ export class StateMachine {
   }
 
   /** Deletes the attached keys in order, in one revision. A lease without keys uses no revision. */
-  #revoke(id: LeaseId): Applied {
+  *#revoke(id: LeaseId): SlicedWork<Applied> {
     const { lessor, store, leaseRows } = this.#parts
     if (!lessor.has(id)) return failedWith('LEASE_NOT_FOUND')
-    const attached = lessor.keySpan(id)
     const transaction = store.begin()
-    if (attached !== undefined) transaction.deleteLeased(store.leasedKeys.take(attached))
+    for (const keys of lessor.sortedKeysOf(id)) {
+      if (transaction.changeCount > 0) yield
+      transaction.deleteKeys(keys)
+    }
     const { events } = transaction.end()
     lessor.revoke(id)
     leaseRows.deleteLease(leaseRowKey(id))

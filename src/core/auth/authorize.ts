@@ -23,10 +23,10 @@ export const ANONYMOUS: Caller = { username: '', authRevision: 0 }
 export interface GuardedState {
   readonly auth: V3AuthState
   readonly lessor: {
-    keysOf(id: LeaseId): readonly string[]
+    keysOf(id: LeaseId): Iterable<string>
     /** Inclusive bounds on the lease's keys; undefined if it has none. */
     keySpan(id: LeaseId): { readonly first: string; readonly last: string } | undefined
-    list(): readonly LeaseId[]
+    ids(): Iterable<LeaseId>
   }
 }
 
@@ -79,9 +79,10 @@ export function authorize(
       if (!guarded.request.keys) return requireUser(caller)
       return requireUser(caller) ?? checkLease(state, caller, guarded.request.ID, 'read')
     case 'leaseLeases':
+      if (auth.isAdmin(caller.username)) return requireUser(caller)
       return (
         requireUser(caller) ??
-        firstError(lessor.list(), (id) => checkLease(state, caller, id, 'read'))
+        firstError(lessor.ids(), (id) => checkLease(state, caller, id, 'read'))
       )
     case 'leaseGrant':
     case 'any-user':
@@ -224,16 +225,27 @@ function checkLease(
   )
   const around = { start: span.first, end: `${span.last}\0` }
   if (auth.mayTouchRange(username, around, access)) return undefined
-  const isAllowed = lessor.keysOf(id).every((key) => auth.mayTouchKey(username, key, access))
-  return isAllowed ? undefined : 'PERMISSION_DENIED'
+  return firstError(lessor.keysOf(id), (key) =>
+    auth.mayTouchKey(username, key, access) ? undefined : 'PERMISSION_DENIED',
+  )
 }
 
-/** A caller who may not revoke a lease must not attach keys to it either. */
-function checkPut(state: GuardedState, caller: Caller, put: PutRequest): ErrorCode | undefined {
+/**
+ * A caller who may not revoke a lease must not attach keys to it either. That check can visit all
+ * keys of the lease, so a transaction passes the leases that it has checked already.
+ */
+function checkPut(
+  state: GuardedState,
+  caller: Caller,
+  put: PutRequest,
+  checkedLeases?: Set<LeaseId>,
+): ErrorCode | undefined {
   const { auth } = state
+  const needsLeaseCheck = put.lease !== 0n && checkedLeases?.has(put.lease) !== true
+  if (needsLeaseCheck) checkedLeases?.add(put.lease)
   return (
     checkKey(auth, caller, put.key, 'write') ??
-    (put.lease === 0n ? undefined : checkLease(state, caller, put.lease, 'write')) ??
+    (needsLeaseCheck ? checkLease(state, caller, put.lease, 'write') : undefined) ??
     (put.prevKv ? checkKey(auth, caller, put.key, 'read') : undefined)
   )
 }
@@ -250,14 +262,19 @@ function checkDeletion(
 }
 
 /** Checks both branches, regardless of which would run. */
-function checkTxn(state: GuardedState, caller: Caller, txn: TxnRequest): ErrorCode | undefined {
+function checkTxn(
+  state: GuardedState,
+  caller: Caller,
+  txn: TxnRequest,
+  checkedLeases = new Set<LeaseId>(),
+): ErrorCode | undefined {
   const checkOperation = (operation: RequestOp): ErrorCode | undefined => {
     const { requestRange, requestPut, requestDeleteRange, requestTxn } = operation
     if (requestRange !== undefined) return checkKeys(state.auth, caller, requestRange, 'read')
-    if (requestPut !== undefined) return checkPut(state, caller, requestPut)
+    if (requestPut !== undefined) return checkPut(state, caller, requestPut, checkedLeases)
     if (requestDeleteRange !== undefined)
       return checkDeletion(state.auth, caller, requestDeleteRange)
-    return requestTxn === undefined ? undefined : checkTxn(state, caller, requestTxn)
+    return requestTxn === undefined ? undefined : checkTxn(state, caller, requestTxn, checkedLeases)
   }
   return (
     firstError(txn.compare, (compare) => checkKeys(state.auth, caller, compare, 'read')) ??
@@ -267,7 +284,7 @@ function checkTxn(state: GuardedState, caller: Caller, txn: TxnRequest): ErrorCo
 }
 
 function firstError<Item>(
-  items: readonly Item[],
+  items: Iterable<Item>,
   check: (item: Item) => ErrorCode | undefined,
 ): ErrorCode | undefined {
   for (const item of items) {

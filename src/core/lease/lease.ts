@@ -1,11 +1,13 @@
+import { LargeMap } from '../../base/collections/large-map.js'
 import type { LeaseId } from '../../base/ids.js'
+import { invariant } from '../../base/invariant.js'
 import { NOT_IN_HEAP } from './lease-heap.js'
 
 /** The expiry of leases on members other than the leader. */
 export const FOREVER = Number.POSITIVE_INFINITY
 
 /**
- * One lease. `id`, `ttl`, `remainingTtl` and `keys` derive from the Raft log and are equal on all
+ * One lease. `id`, `ttl`, `remainingTtl` and the keys derive from the Raft log and are equal on all
  * members. The other fields are the leader's timekeeping. Only the Lessor changes a lease.
  */
 export class Lease {
@@ -17,11 +19,8 @@ export class Lease {
    * renewal.
    */
   remainingTtl: number
-  /**
-   * Attached keys; undefined while there are none, which saves a Set for most leases of a large
-   * cluster.
-   */
-  keys: Set<string> | undefined = undefined
+  /** The attached keys. Most leases have none or one, which needs no map. */
+  #keys: LargeMap<string, true> | string | undefined = undefined
   /** Inclusive bounds on all keys attached since the lease last had none. */
   firstKey = ''
   lastKey = ''
@@ -40,5 +39,46 @@ export class Lease {
     this.id = id
     this.ttl = ttl
     this.remainingTtl = remainingTtl
+  }
+
+  get hasKeys(): boolean {
+    return this.#keys !== undefined
+  }
+
+  /** The attached keys, in no particular order. */
+  keys(): Iterable<string> {
+    const keys = this.#keys
+    return typeof keys === 'string' ? [keys] : (keys?.keys() ?? [])
+  }
+
+  /** The attached keys in ascending order, in chunks. Keys may be removed meanwhile. */
+  sortedKeyChunks(): Iterable<readonly string[]> {
+    const keys = this.#keys
+    return typeof keys === 'string' ? [[keys]] : (keys?.sortedKeyChunks() ?? [])
+  }
+
+  /** Adds a key that is not attached yet. */
+  addKey(key: string): void {
+    if (this.#keys === undefined) {
+      this.#keys = key
+      this.firstKey = key
+      this.lastKey = key
+      return
+    }
+    if (typeof this.#keys === 'string') {
+      const only = this.#keys
+      this.#keys = new LargeMap()
+      this.#keys.set(only, true)
+    }
+    this.#keys.set(key, true)
+    if (key < this.firstKey) this.firstKey = key
+    else if (key > this.lastKey) this.lastKey = key
+  }
+
+  removeKey(key: string): void {
+    const keys = this.#keys
+    const wasAttached = typeof keys === 'object' ? keys.delete(key) : keys === key
+    invariant(wasAttached, 'an attached key is among the keys of its lease')
+    if (typeof keys !== 'object' || keys.size === 0) this.#keys = undefined
   }
 }

@@ -1,3 +1,4 @@
+import { LargeMap } from '../../base/collections/large-map.js'
 import type { ErrorCode } from '../../base/errors.js'
 import { type LeaseId, NO_LEASE } from '../../base/ids.js'
 import { invariant } from '../../base/invariant.js'
@@ -12,13 +13,6 @@ import {
   EXPIRED_PER_PASS_MAX,
   LEASE_TTL_MAX,
 } from './limits.js'
-
-/**
- * If more than this fraction of all attached keys is detached at once, the attachments are rebuilt
- * from the remaining keys instead. V8 copies a Map or a Set whenever its size has halved, which
- * takes up to 100 bytes per key.
- */
-const REBUILD_SHARE = 3 / 4
 
 interface LessorOptions {
   /** In seconds; shorter TTLs are raised to it. See `minimumLeaseTtl`. */
@@ -70,8 +64,8 @@ interface TimeToLive {
  */
 export class Lessor {
   readonly #minimumTtl: number
-  readonly #leases = new Map<LeaseId, Lease>()
-  #leaseOfKey = new Map<string, Lease>()
+  readonly #leases = new LargeMap<LeaseId, Lease>()
+  readonly #leaseOfKey = new LargeMap<string, Lease>()
   readonly #deadlines: LeaseDeadlines
   #isPrimary = false
   #grantedCount = 0
@@ -152,9 +146,7 @@ export class Lessor {
   revoke(id: LeaseId): boolean {
     const lease = this.#leases.get(id)
     if (lease === undefined) return false
-    const { keys } = lease
-    if (this.#isWorthRebuilding(keys?.size ?? 0)) this.#rebuild((_, owner) => owner !== lease)
-    else for (const key of keys ?? []) this.#leaseOfKey.delete(key)
+    for (const key of lease.keys()) this.#leaseOfKey.delete(key)
     this.#leases.delete(id)
     this.#deadlines.remove(lease)
     this.#revokedCount++
@@ -204,50 +196,36 @@ export class Lessor {
     if (lease === undefined) return
     const before = this.#leaseOfKey.get(key)
     if (before === lease) return
-    if (before !== undefined) this.#removeKey(before, key)
-    if (lease.keys === undefined) {
-      lease.keys = new Set([key])
-      lease.firstKey = key
-      lease.lastKey = key
-    } else {
-      lease.keys.add(key)
-      if (key < lease.firstKey) lease.firstKey = key
-      else if (key > lease.lastKey) lease.lastKey = key
-    }
+    before?.removeKey(key)
+    lease.addKey(key)
     this.#leaseOfKey.set(key, lease)
   }
 
-  /** Detaches one key, or all live keys of a range in ascending order, from their leases. */
+  /** Detaches keys from their leases, if they have any. */
   detach(keys: readonly string[]): void {
     if (this.#leaseOfKey.size === 0) return
-    let count = 0
-    for (const key of keys) if (this.#leaseOfKey.has(key)) count++
-    if (count === 0) return
-    if (this.#isWorthRebuilding(count)) {
-      const [first, last] = [keys[0] as string, keys.at(-1) as string]
-      this.#rebuild((key) => key < first || key > last)
-      return
-    }
     for (const key of keys) {
       const lease = this.#leaseOfKey.get(key)
       if (lease === undefined) continue
-      this.#removeKey(lease, key)
+      lease.removeKey(key)
       this.#leaseOfKey.delete(key)
     }
   }
 
-  /** Keys attached to the lease, in unsigned bytewise order; empty when there is no such lease. */
-  keysOf(id: LeaseId): string[] {
-    const keys = this.#leases.get(id)?.keys
-    return keys === undefined ? [] : [...keys].sort(compareKeys)
+  /** Keys attached to the lease, in no particular order; none if there is no such lease. */
+  keysOf(id: LeaseId): Iterable<string> {
+    return this.#leases.get(id)?.keys() ?? []
   }
 
-  /** The attached keys, unordered, with inclusive bounds; undefined if there are none. */
-  keySpan(
-    id: LeaseId,
-  ): Readonly<{ keys: ReadonlySet<string>; first: string; last: string }> | undefined {
+  /** The same keys in ascending order, in chunks of some thousands. They may be detached meanwhile. */
+  sortedKeysOf(id: LeaseId): Iterable<readonly string[]> {
+    return this.#leases.get(id)?.sortedKeyChunks() ?? []
+  }
+
+  /** Inclusive bounds on the attached keys; undefined if there are none. */
+  keySpan(id: LeaseId): Readonly<{ first: string; last: string }> | undefined {
     const lease = this.#leases.get(id)
-    return lease?.keys && { keys: lease.keys, first: lease.firstKey, last: lease.lastKey }
+    return lease?.hasKeys === true ? { first: lease.firstKey, last: lease.lastKey } : undefined
   }
 
   /** undefined when there is no such lease. */
@@ -256,6 +234,11 @@ export class Lessor {
     if (lease === undefined) return undefined
     const remaining = Math.trunc((lease.expiryMs - nowMs) / 1_000)
     return { grantedTtl: lease.ttl, remaining: remaining === 0 ? 0 : remaining }
+  }
+
+  /** All leases, in no particular order. */
+  ids(): Iterable<LeaseId> {
+    return this.#leases.keys()
   }
 
   /** All leases, ordered by expiry and then by id (on a follower, only by id). Cost: O(n log n). */
@@ -322,29 +305,4 @@ export class Lessor {
     }
     return rows.sort((a, b) => compareIds(a.ID, b.ID))
   }
-
-  #isWorthRebuilding(detachedCount: number): boolean {
-    return detachedCount > this.#leaseOfKey.size * REBUILD_SHARE
-  }
-
-  #rebuild(isKept: (key: string, lease: Lease) => boolean): void {
-    const old = this.#leaseOfKey
-    this.#leaseOfKey = new Map()
-    for (const lease of old.values()) lease.keys = undefined
-    old.forEach((lease, key) => {
-      if (isKept(key, lease)) this.attach(lease.id, key)
-    })
-  }
-
-  #removeKey(lease: Lease, key: string): void {
-    const { keys } = lease
-    invariant(keys !== undefined, 'a lease with an attached key has a key set')
-    invariant(keys.has(key), 'an attached key is among the keys of its lease')
-    if (keys.size === 1) lease.keys = undefined
-    else keys.delete(key)
-  }
-}
-
-function compareKeys(a: string, b: string): number {
-  return a < b ? -1 : 1
 }

@@ -6,6 +6,6 @@ export interface LeaseAttachments {
   leaseOf(key: string): LeaseId
   /** Attaches the key to this lease instead of any other. */
   attach(lease: LeaseId, key: string): void
-  /** Detaches one key, or all live keys of a range in ascending order, from their leases. */
+  /** Detaches keys from their leases, if they have any. */
   detach(keys: readonly string[]): void
 }

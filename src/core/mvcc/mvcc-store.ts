@@ -1,6 +1,6 @@
 import { NO_LEASE, type Revision, revision } from '../../base/ids.js'
 import { invariant } from '../../base/invariant.js'
-import type { Compare, TxnRequest } from '../../wire/rpc.js'
+import type { Compare } from '../../wire/rpc.js'
 import { Compaction, compactionMeta, type HistoryListener } from './compaction.js'
 import { type EventsOutcome, type EventsWanted, readEvents } from './events-since.js'
 import { hasLiveKey, type KeyValueHash } from './hash-kv.js'
@@ -14,6 +14,7 @@ import { type PreviousDone, previousLink, readPrevious } from './previous-values
 import { CompactionHold } from './range/compaction-hold.js'
 import { RangeCursor } from './range/range-cursor.js'
 import {
+  endBound,
   type KeysPage,
   type RangeOutcome,
   type RangeQuery,
@@ -29,12 +30,10 @@ import { readMain } from './row-key.js'
 import type { RestoreTarget, Row, RowStore } from './rows.js'
 import { STORE_CLOSED } from './store-closed.js'
 import type { StoreCounts } from './store-counts.js'
-import type { StoreEvent } from './store-event.js'
+import type { StoreEvent, StoreEvents } from './store-event.js'
 import { NEVER_COMPACTED, type RevokedReaders, StoreState } from './store-state.js'
 import { readStoredMetadata } from './stored-key-value.js'
-import { LeasedKeys } from './txn/leased-keys.js'
-import { PreparedComparisons } from './txn/prepared-comparisons.js'
-import type { Comparisons } from './txn/txn-compare.js'
+import { Comparisons } from './txn/txn-compare.js'
 import { WriteTransaction } from './txn/write-transaction.js'
 
 interface MvccStoreOptions {
@@ -73,20 +72,14 @@ export class MvccStore implements RestoreTarget {
   readonly #state: StoreState
   readonly #compaction: Compaction
   readonly #hashes: InflightHashes
-  readonly #comparisons: PreparedComparisons
   /** Sizes of live keys. */
   readonly liveBytes: LiveBytes
-  /** Orders the keys of a lease for `WriteTransaction.deleteLeased`. */
-  readonly leasedKeys: LeasedKeys
-  #transaction: WriteTransaction | undefined
   /** The live keys whose lease does not exist, while rows are being restored. */
   readonly #keysOfLostLeases = new Set<string>()
 
   constructor(options: MvccStoreOptions) {
     this.#state = new StoreState(options)
     this.#hashes = new InflightHashes(this.#state)
-    this.#comparisons = new PreparedComparisons(this.#state)
-    this.leasedKeys = new LeasedKeys(this.#state)
     this.liveBytes = new LiveBytes(this.#state)
     this.#compaction = new Compaction(this.#state, {
       keepsTombstoneAtRevision: options.keepsTombstoneAtRevision ?? true,
@@ -251,29 +244,32 @@ export class MvccStore implements RestoreTarget {
 
   /** Prepares the comparisons of a transaction at the current revision. */
   comparisons(compares: readonly Compare[]): Comparisons {
-    return this.#comparisons.of(compares)
-  }
-
-  /** Does the slow reads of the transaction that is applied next; see `PreparedComparisons`. */
-  prepareTxn(request: TxnRequest): boolean {
-    return this.#comparisons.prepare(request)
+    return new Comparisons(this.#state, compares)
   }
 
   /** Number of live keys in the range; O(log n). `end` as in RangeQuery. */
   countNow(key: string, end: string): number {
     // This uses only the index, so it also works when the backend is closed.
-    const state = this.#state
-    const outcome = readRange(state, { key, end, isCountOnly: true }, state.currentRevision)
-    return outcome.kind === 'range' ? outcome.count : 0
+    return this.#state.index.countLive(key, end === '' ? `${key}\0` : endBound(end))
   }
 
-  /** Begins a write transaction. Only one can be open, and it must end synchronously. */
+  /**
+   * Begins a write transaction. Only one can be open. It may stay open across event-loop iterations:
+   * reads see the previous revision until it ends.
+   */
   begin(): WriteTransaction {
-    invariant(this.#transaction === undefined, 'one write transaction at a time')
-    this.#transaction = new WriteTransaction(this.#state, () => {
-      this.#transaction = undefined
-    })
-    return this.#transaction
+    invariant(this.#state.transaction === undefined, 'one write transaction at a time')
+    const transaction = new WriteTransaction(this.#state)
+    this.#state.transaction = transaction
+    return transaction
+  }
+
+  /**
+   * The changes of the open write transaction; undefined if none is open. `liveKeyCount`,
+   * `countNow`, `liveBytes` and the keys of leases include them already.
+   */
+  get openChanges(): StoreEvents | undefined {
+    return this.#state.transaction?.events
   }
 
   /** The encoded key-value before the event; undefined if the key was not live or was compacted. */

@@ -4,6 +4,7 @@ import type { HashSeed } from './key-index/slot-table.js'
 import type { LeaseAttachments } from './lease-attachments.js'
 import type { RowStore } from './rows.js'
 import { StoreCounts } from './store-counts.js'
+import type { StoreEvents } from './store-event.js'
 
 /** What etcd reports as the compacted revision of a store that never was compacted. */
 export const NEVER_COMPACTED = -1
@@ -30,6 +31,16 @@ export interface Pin {
 /** The client-paced readers to end. `idle` includes the responses that show no progress. */
 export type RevokedReaders = 'idle-watchers' | 'idle' | 'all'
 
+/** A write transaction that has not ended. The key index has its changes, the backend does not. */
+export interface OpenTransaction {
+  /** One above the store's revision if there are changes. */
+  readonly revision: number
+  /** The changes so far. */
+  readonly events: StoreEvents
+  /** The row of the put with this sub revision. */
+  rowAt(sub: number): Uint8Array | undefined
+}
+
 /** State shared by the parts of the MVCC store. Internal to src/core/mvcc. */
 export class StoreState {
   /** Replaced only by `MvccStore.discardIndex`. */
@@ -47,6 +58,7 @@ export class StoreState {
    * Whether some rows refer to leases that were missing at startup. Only the rows have those ids.
    */
   hasLostLeases = false
+  transaction: OpenTransaction | undefined = undefined
   readonly #pins = new Set<Pin>()
 
   constructor(
@@ -57,10 +69,15 @@ export class StoreState {
     this.attachments = options.attachments
   }
 
+  /** The revision that the live keys of the index belong to. Only its writer may read it. */
+  get indexRevision(): number {
+    return this.transaction?.revision ?? this.currentRevision
+  }
+
   /** The value of a row that the index says exists. */
   storedValue(link: number): Uint8Array {
     const { chains } = this.index
-    const value = this.rows.getRow(chains.main(link), chains.sub(link))
+    const value = this.#row(chains.main(link), chains.sub(link))
     invariant(
       value !== undefined,
       'a revision in the index has a row',
@@ -76,11 +93,15 @@ export class StoreState {
     const values: Uint8Array[] = []
     for (let at = 0; at < mains.length; at++) {
       if (mayStop && rows.isReadBudgetSpent === true) break
-      const value = rows.getRow(mains[at] as number, subs[at] as number)
+      const value = this.#row(mains[at] as number, subs[at] as number)
       invariant(value !== undefined, 'a revision in the index has a row')
       values.push(value)
     }
     return values
+  }
+
+  #row(main: number, sub: number): Uint8Array | undefined {
+    return main > this.currentRevision ? this.transaction?.rowAt(sub) : this.rows.getRow(main, sub)
   }
 
   pin(above: number, keepsEvents = false): Pin {

@@ -93,7 +93,7 @@ export class WriteFences {
 
   #footprintOf({ data, v3 }: Proposal): Footprint {
     const { lessor } = this.#options.current.state
-    return footprintOf(v3 ?? openEntry(data), (id) => (lessor.has(id) ? lessor.keysOf(id) : []))
+    return footprintOf(v3 ?? openEntry(data), (id) => [...lessor.keysOf(id)])
   }
 
   #add(connection: string, write: ForwardedWrite): void {

@@ -13,13 +13,7 @@ import { membershipErrors } from '../../core/membership/membership.js'
 import type { RawNode } from '../../core/raft/raw-node.js'
 import { applyV2Request } from '../../core/v2store/apply-request.js'
 import type { PeerNetwork } from '../../ports/peer-network.js'
-import {
-  type EntryRequest,
-  isKeyChange,
-  isTxnOrRevoke,
-  openEntry,
-  type V3Request,
-} from '../../wire/raft-envelope.js'
+import { isKeyChange, openEntry, type V3Request } from '../../wire/raft-envelope.js'
 import { ConfChange, ConfChangeV2, type ConfState, type Entry } from '../../wire/raftpb.js'
 import type { V2Operation } from '../../wire/v2-request.js'
 import type { DeadMembers } from '../cluster/dead-member-removal.js'
@@ -48,7 +42,10 @@ export interface EntryApplierOptions
   readonly times: Pick<LatencyRecorder, 'applied' | 'appliedV2'>
   readonly inbox: Pick<PeerInbox, 'removedFromCluster'>
   readonly deadMembers?: Pick<DeadMembers, 'onJoinRejected'> | undefined
-  readonly reactions: Pick<Reactions, 'onNewTerm' | 'onV3Applied' | 'onVersionLowered' | 'onFatal'>
+  readonly reactions: Pick<
+    Reactions,
+    'onNewTerm' | 'onV3Applied' | 'onV3Slice' | 'onVersionLowered' | 'onFatal'
+  >
 }
 
 /**
@@ -58,8 +55,8 @@ export interface EntryApplierOptions
  */
 export class EntryApplier {
   readonly #options: EntryApplierOptions
-  /** The request that is applied next, if `isReady` has decoded it. */
-  #prepared: { readonly entry: Entry; readonly opened: EntryRequest } | undefined
+  /** The entry that is being applied in slices, and the time that its slices have taken. */
+  #unfinished: Readonly<{ entry: Entry; request: V3Request; spentMs: number }> | undefined
 
   constructor(options: EntryApplierOptions) {
     this.#options = options
@@ -70,29 +67,28 @@ export class EntryApplier {
    * iteration, when it is worth asking again.
    */
   isReady(entry: Entry, resume: () => void): boolean {
-    const { plainPasswords } = this.#options
-    const { state } = this.#options.current
-    if (hasMoreToExpire(state.v2, entry, this.#options.clock)) {
-      state.backend.rows.defer(resume)
+    const { clock, current, plainPasswords } = this.#options
+    const { backend, v2 } = current.state
+    if (hasMoreToExpire(v2, entry, clock)) {
+      backend.rows.defer(resume)
       return false
     }
-    if (entry.index <= state.backend.consistentIndex) return true
-    if (entry.type !== 'EntryNormal' || !isTxnOrRevoke(entry.data))
-      return plainPasswords.isReady(entry, resume)
-    const opened = this.#open(entry)
-    this.#prepared = { entry, opened }
-    if (opened.kind !== 'v3' || state.machine.prepare(opened)) return true
-    state.backend.rows.defer(resume)
-    return false
+    return entry.index <= backend.consistentIndex || plainPasswords.isReady(entry, resume)
   }
 
-  #open(entry: Entry): EntryRequest {
-    const prepared = this.#prepared
-    this.#prepared = undefined
-    return prepared?.entry === entry ? prepared.opened : openEntry(entry.data)
+  /**
+   * Applies an entry, or the next slice of a large one. Returns false if slices remain: pass the
+   * same entry again, unless a snapshot has replaced the state meanwhile.
+   */
+  apply(entry: Entry): boolean {
+    const unfinished = this.#unfinished
+    this.#unfinished = undefined
+    if (unfinished?.entry === entry) this.#applyV3(unfinished.request, entry, unfinished.spentMs)
+    else this.#start(entry)
+    return this.#unfinished === undefined
   }
 
-  apply(entry: Entry): void {
+  #start(entry: Entry): void {
     const isNew = entry.index > this.#options.current.state.backend.consistentIndex
     switch (entry.type) {
       case 'EntryNormal':
@@ -146,12 +142,15 @@ export class EntryApplier {
       this.#applyV2(own.id, own.v2, isNew)
       return
     }
-    const opened = own?.v3 ?? this.#open(entry)
+    const opened = own?.v3 ?? openEntry(entry.data)
     if (opened.kind === 'unknown' && !changesNothing(opened.field)) {
       this.#failOnUnknown(entry, `field ${opened.field ?? 'none'} of InternalRaftRequest`)
       return
     }
-    this.#advanceConsistentIndex(entry, isNew)
+    // A v3 request may take several slices, and must not count as applied before the last. A login
+    // takes one, and its token contains the consistent index.
+    if (opened.kind !== 'v3' || opened.operation === 'authenticate')
+      this.#advanceConsistentIndex(entry, isNew)
     switch (opened.kind) {
       case 'noop':
         this.#options.reactions.onNewTerm(entry)
@@ -174,18 +173,26 @@ export class EntryApplier {
     const { plainPasswords } = this.#options
     const { state } = this.#options.current
     const before = isVersion ? state.membership.version : undefined
-    if (isNew) this.#applyV3(plainPasswords.hashed(opened, entry.index))
+    if (isNew) this.#applyV3(plainPasswords.hashed(opened, entry.index), entry, undefined)
     else state.machine.replay(opened)
     if (isVersion) this.#onClusterVersion(before, isNew)
   }
 
-  #applyV3(opened: V3Request): void {
+  /** `spentMs` is undefined for the first slice. */
+  #applyV3(opened: V3Request, entry: Entry, spentMs: number | undefined): void {
     const { authEvents, clock, proposals, reactions, times, tracer } = this.#options
     const { state } = this.#options.current
     const startedMs = clock.monotonicMs()
-    tracer?.applying(opened.id)
+    if (spentMs === undefined) tracer?.applying(opened.id)
     const revisionBefore = state.store.currentRevision
     const applied = state.machine.apply(opened, startedMs, proposals.has(opened.id))
+    if (applied === undefined) {
+      reactions.onV3Slice(opened)
+      const totalMs = (spentMs ?? 0) + clock.monotonicMs() - startedMs
+      this.#unfinished = { entry, request: opened, spentMs: totalMs }
+      return
+    }
+    this.#advanceConsistentIndex(entry, entry.index > state.backend.consistentIndex)
     const created = state.store.currentRevision - revisionBefore
     invariant(created === 0 || created === 1, 'an entry creates at most one revision')
     const { outcome } = applied
@@ -193,7 +200,7 @@ export class EntryApplier {
     // Must precede the response, because a client can use its new token at once.
     if (opened.operation.startsWith('auth')) authEvents.applied(opened, outcome)
     const nowMs = clock.monotonicMs()
-    times.applied(opened, outcome, nowMs - startedMs)
+    times.applied(opened, outcome, (spentMs ?? 0) + nowMs - startedMs)
     proposals.settle(opened.id, outcome, nowMs)
   }
 

@@ -61,6 +61,7 @@ export class EntryReplay {
       reactions: {
         onNewTerm: nothing,
         onV3Applied: nothing,
+        onV3Slice: nothing,
         onVersionLowered: nothing,
         onFatal: (message) => {
           this.#problem = message
@@ -77,7 +78,8 @@ export class EntryReplay {
     await new Promise<void>((resolve) => {
       if (this.#applier.isReady(entry, resolve)) resolve()
     })
-    this.#applier.apply(entry)
+    let isApplied = false
+    while (!isApplied) isApplied = this.#applier.apply(entry)
     if (this.#problem !== undefined) throw new Error(this.#problem)
     const { backend } = this.#state
     if (!backend.isFlushDue) return

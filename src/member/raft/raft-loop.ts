@@ -92,7 +92,8 @@ export interface RaftLoopOptions
   readonly backendKeepsUp: (resume: () => void) => boolean
   /** Whether the entry can be applied now. If not, `resume` is called once it can. */
   readonly canApply: (entry: Entry, resume: () => void) => boolean
-  readonly apply: (entry: Entry) => void
+  /** Returns false after one slice of a large entry, which is then passed again. */
+  readonly apply: (entry: Entry) => boolean
   /** A batch of entries was applied, up to this index. */
   readonly onApplied: (index: LogIndex) => void
 }
@@ -484,12 +485,12 @@ export class RaftLoop {
           onApplied(this.appliedIndex)
           return true
         }
-        work.next++
         invariant(
           entry.index === this.appliedIndex + 1,
           'entries are applied in order, without a gap',
         )
-        apply(entry)
+        if (!apply(entry)) return this.#yieldToEventLoop()
+        work.next++
         onEntryApplied?.(entry)
         this.appliedIndex = entry.index
         this.appliedBytes += entry.data.length

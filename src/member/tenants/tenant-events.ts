@@ -1,19 +1,28 @@
+import type { TombstoneRun } from '../../core/mvcc/rows.js'
 import { deleteEvent, type StoreEvent, type StoreEvents } from '../../core/mvcc/store-event.js'
 import type { TenantAccounts } from './tenant-accounts.js'
 
-/** The events of an entry, without the keys of bulk deletions that belong to no tenant. */
+/**
+ * The events of an entry from sub revision `fromSub` on, which must not be within a bulk deletion.
+ * The keys of bulk deletions that belong to no tenant are left out.
+ */
 export const tenantEvents = (
   events: StoreEvents,
   accounts: TenantAccounts,
+  fromSub: number,
 ): Iterable<StoreEvent> =>
-  events.parts === undefined ? events : eventsOfParts(events.parts, accounts)
+  events.parts === undefined && fromSub === 0
+    ? events
+    : eventsOfParts(events.parts ?? events, accounts, fromSub)
 
 function* eventsOfParts(
-  parts: NonNullable<StoreEvents['parts']>,
+  parts: Iterable<StoreEvent | TombstoneRun>,
   accounts: TenantAccounts,
+  fromSub: number,
 ): Generator<StoreEvent> {
   const outermost = accounts.all.filter(({ parent }) => parent === undefined)
   for (const part of parts) {
+    if (part.sub < fromSub) continue
     if (!('keys' in part)) {
       yield part
       continue

@@ -154,12 +154,15 @@ export class Tenants {
     admission.propose(operation, encoded, settled, caller, origin, put)
   }
 
-  /** Accounts for the key changes of one entry. Called before its proposal completes. */
-  changed(operation: Operation, events: StoreEvents): void {
+  /**
+   * Accounts for the key changes of one entry, from sub revision `fromSub` on. Called before its
+   * proposal completes.
+   */
+  changed(operation: Operation, events: StoreEvents, fromSub = 0): void {
     const { clock } = this.#options
     const { state } = this.#options.current
     const nowMs = clock.monotonicMs()
-    for (const event of tenantEvents(events, this.#accounts)) {
+    for (const event of tenantEvents(events, this.#accounts, fromSub)) {
       let account = this.#accounts.of(event.key)
       if (account === undefined) continue
       this.#reservations.changed(event.key)

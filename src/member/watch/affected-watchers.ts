@@ -2,6 +2,12 @@ import { lowerBound } from '../../core/mvcc/key-index/key-tree.js'
 import type { StoreEvents } from '../../core/mvcc/store-event.js'
 import type { Watcher, WatcherStream } from './watcher.js'
 
+/** Ascending keys in chunks, and the last key of each chunk. */
+interface SortedChunks {
+  readonly chunks: (readonly string[])[]
+  readonly lasts: string[]
+}
+
 /**
  * The synced watchers whose range contains a key that these events change. Each watcher is tested
  * with binary searches in the sorted keys, because looking up the watchers of each key would cost
@@ -9,14 +15,27 @@ import type { Watcher, WatcherStream } from './watcher.js'
  */
 export function affectedWatchers(events: StoreEvents, streams: Iterable<WatcherStream>): Watcher[] {
   const singleKeys: string[] = []
-  const lists: (readonly string[])[] = [singleKeys]
+  const deletions: SortedChunks[] = []
   for (const part of events.parts ?? events) {
-    if ('keys' in part) lists.push(part.keys)
-    else singleKeys.push(part.key)
+    if (!('keys' in part)) {
+      singleKeys.push(part.key)
+      continue
+    }
+    // The slices of a large deletion continue each other.
+    const previous = deletions.at(-1)
+    const last = part.keys.at(-1) as string
+    if (previous !== undefined && (previous.lasts.at(-1) as string) < (part.keys[0] as string)) {
+      previous.chunks.push(part.keys)
+      previous.lasts.push(last)
+    } else deletions.push({ chunks: [part.keys], lasts: [last] })
   }
   singleKeys.sort()
   const isAffected = (watcher: Watcher): boolean =>
-    watcher.state === 'synced' && lists.some((keys) => coversAny(watcher, keys))
+    watcher.state === 'synced' &&
+    (coversAny(watcher, singleKeys) ||
+      deletions.some(({ chunks, lasts }) =>
+        coversAny(watcher, chunks[lowerBound(lasts, watcher.key)] ?? []),
+      ))
   return [...streams].flatMap((stream) => [...stream.watchers()].filter(isAffected))
 }
 

@@ -82,7 +82,9 @@ export function createEarlyOpsSource(
           else if (!member.isServing) reject(new DaemonError('STOPPED'))
           else {
             member.store.counts.ranges++
-            member.store.range({ key: '\0', end: '\0', limit: 1 })
+            // While a large entry is applied, counting the keys would visit all of them.
+            const allowance = { keys: 1, bytes: Number.POSITIVE_INFINITY }
+            member.store.rangeWithin({ key: '\0', end: '\0', limit: 1 }, allowance)
             resolve()
           }
         }

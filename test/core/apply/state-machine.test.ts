@@ -130,7 +130,7 @@ class Parts {
     const header = RequestHeader.create({ ID: requestId(1n), username, authRevision })
     const opened = openEntry(sealEncoded(operation, codec?.encode(request) ?? bytes(''), header))
     if (opened.kind !== 'v3') throw new Error('an entry of v3 was sealed')
-    return this.machine.apply(opened, nowMs)
+    return this.machine.apply(opened, nowMs) as Applied
   }
 
   put(key: string, value = 'v', lease = 0n): Applied {
@@ -345,7 +345,7 @@ describe('alarms', () => {
       [9, 1],
     ] as const) {
       const newer = opened('alarm', Uint8Array.of(8, action, 24, kind))
-      expect(alarmsOf(parts.machine.apply(newer, 0))).toEqual([])
+      expect(alarmsOf(parts.machine.apply(newer, 0) as Applied)).toEqual([])
     }
     expect(parts.alarmRows).toEqual([])
   })

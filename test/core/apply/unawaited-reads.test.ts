@@ -1,7 +1,9 @@
 // Goal: a member on which no client waits reads nothing for a response, yet reaches the same state and the same errors.
 // Method: the same transactions on two MVCC stores.
+
 import { expect, test, vi } from 'vitest'
 import { revision } from '../../../src/base/ids.js'
+import { runAtOnce } from '../../../src/base/scheduling/sliced-work.js'
 import type { MvccStore } from '../../../src/core/mvcc/mvcc-store.js'
 import { applyTxn } from '../../../src/core/mvcc/txn/txn-request.js'
 import { Compare, PutRequest, RangeRequest, RequestOp, TxnRequest } from '../../../src/wire/rpc.js'
@@ -29,7 +31,7 @@ async function applyAll(isAwaited: boolean) {
     [putOp, rangeAt(3), nested(deleteOp), rangeAt(0)],
   ].map((success) => {
     const request = TxnRequest.create({ compare: [exists], success })
-    const outcome = applyTxn(store, request, () => false, isAwaited)
+    const outcome = runAtOnce(applyTxn(store, request, () => false, isAwaited))
     return outcome.kind === 'failed' ? outcome.code : outcome.result.events.length
   })
   const rowsRead = getRow.mock.calls.length

@@ -37,7 +37,7 @@ beforeEach(() => {
         const [first, last = first] = leased
         return first === undefined || last === undefined ? undefined : { first, last }
       },
-      list: () => [LEASE],
+      ids: () => [LEASE],
     },
   }
 })

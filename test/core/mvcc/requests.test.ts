@@ -1,7 +1,9 @@
 // Goal: range and transaction requests have the same results as in etcd. Method: examples on a
 // small store.
+
 import { beforeEach, describe, expect, test, vi } from 'vitest'
 import { leaseId, type Revision, revision } from '../../../src/base/ids.js'
+import { runAtOnce } from '../../../src/base/scheduling/sliced-work.js'
 import type { MvccStore } from '../../../src/core/mvcc/mvcc-store.js'
 import { checkRangeRequest, evaluateRange } from '../../../src/core/mvcc/range/range-request.js'
 import { ReadOnlyTxn } from '../../../src/core/mvcc/txn/read-only-txn.js'
@@ -207,7 +209,7 @@ describe('put and delete requests', () => {
     for (const key of ['a', 'b', 'c']) put(store, key, key)
     const ask = (key: string, rangeEnd: string): DeleteRangeResponse => {
       const request = { key: bytes(key), rangeEnd: bytes(rangeEnd), prevKv: true }
-      const outcome = applyDeleteRange(store, DeleteRangeRequest.create(request))
+      const outcome = runAtOnce(applyDeleteRange(store, DeleteRangeRequest.create(request)))
       if (outcome.kind === 'failed') throw new Error(outcome.code)
       return DeleteRangeResponse.decode(DeleteRangeResponse.encode(outcome.response))
     }
@@ -299,7 +301,7 @@ describe('transaction checks', () => {
 
 describe('transaction', () => {
   const run = (init: Encodable<typeof TxnRequest>): TxnResponse | string => {
-    const outcome = applyTxn(store, TxnRequest.create(init), leaseExists)
+    const outcome = runAtOnce(applyTxn(store, TxnRequest.create(init), leaseExists))
     if (outcome.kind === 'failed') return outcome.code
     return TxnResponse.decode(TxnResponse.encode(outcome.response))
   }

@@ -1,6 +1,8 @@
 // Goal: synchronous readers of many rows stop once the read budget is spent, with unchanged results.
 // Method: a store whose budget allows two reads per simulated event-loop iteration.
+
 import { expect, test, vi } from 'vitest'
+import { runAtOnce } from '../../../src/base/scheduling/sliced-work.js'
 import { applyTxn } from '../../../src/core/mvcc/txn/txn-request.js'
 import { Compare, DeleteRangeRequest, RequestOp, TxnRequest } from '../../../src/wire/rpc.js'
 import { bytes, openFixture, put } from '../../store/backend/store-fixture.js'
@@ -29,44 +31,34 @@ test.each([false, true])('a range is left to a cursor (keys only: %s)', async (i
   expect(endIteration()).toBe(2)
 })
 
-test.each([
-  'v',
-  'other',
-])('comparisons are evaluated in steps before the apply (last value: %s)', async (value) => {
+test.each(['v', 'other'])('comparisons are evaluated in slices (last value: %s)', async (value) => {
   const { store, endIteration } = await setup()
   put(store, 'g', value)
   const request = TxnRequest.create({
     success: [RequestOp.create({ requestTxn: TxnRequest.create({ compare }) })],
   })
+  const work = applyTxn(store, request, () => true)
   const reads: number[] = []
-  for (let isReady = false; !isReady; reads.push(endIteration()))
-    isReady = store.prepareTxn(request)
-  expect(applyTxn(store, request, () => true)).toMatchObject({
+  let next = work.next()
+  for (; next.done !== true; next = work.next()) reads.push(endIteration())
+  expect(next.value).toMatchObject({
     response: { responses: [{ responseTxn: { succeeded: value === 'v' } }] },
   })
-  expect([...reads, endIteration()]).toEqual([2, 2, 2, 1, 0])
-})
-
-test('comparisons that were prepared at an older revision are evaluated again', async () => {
-  const { store } = await setup()
-  const request = TxnRequest.create({ compare })
-  store.prepareTxn(request)
-  put(store, 'a', 'other')
-  expect(applyTxn(store, request, () => true)).toMatchObject({ response: { succeeded: false } })
+  expect([...reads, endIteration()]).toEqual([2, 2, 2, 1])
 })
 
 test.each([
   ['VALUE', 'z', 2],
-  ['VALUE', '', 0],
+  ['VALUE', '', 1],
   ['MOD', 'z', 0],
   ['CREATE', 'z', 0],
   ['VERSION', 'z', 0],
-] as const)('preparing a %s comparison up to %j reads %d rows', async (target, end, count) => {
+] as const)('the first slice of a %s comparison up to %j reads %d rows', async (target, end, count) => {
   const { store, endIteration } = await setup()
   const compare = [
     Compare.create({ key: bytes('a'), rangeEnd: bytes(end), target, result: 'GREATER' }),
   ]
-  store.prepareTxn(TxnRequest.create({ compare }))
+  applyTxn(store, TxnRequest.create({ compare }), () => true).next()
   expect(endIteration()).toBe(count)
 })
 
@@ -79,7 +71,7 @@ test('a previous value that cannot be read at once is deferred', async () => {
     prevKv: true,
   })
   const request = TxnRequest.create({ success: [RequestOp.create({ requestDeleteRange })] })
-  expect(applyTxn(store, request, () => true)).toMatchObject({
+  expect(runAtOnce(applyTxn(store, request, () => true))).toMatchObject({
     response: { responses: [{ responseDeleteRange: { deleted: 7, prevKvs: [] } }] },
     deferred: { size: 1 },
   })

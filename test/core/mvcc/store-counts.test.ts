@@ -1,7 +1,9 @@
 // Goal: the put, range, delete and transaction metrics count as in etcd, also inside transactions.
 // Method: a sequence of requests, compared with the counts of etcd 3.5.33.
+
 import { expect, test } from 'vitest'
 import { leaseId } from '../../../src/base/ids.js'
+import { runAtOnce } from '../../../src/base/scheduling/sliced-work.js'
 import { applyDeleteRange, applyPut, applyTxn } from '../../../src/core/mvcc/txn/txn-request.js'
 import {
   Compare,
@@ -36,7 +38,7 @@ test('operations are counted as etcd counts them', async () => {
     return more
   }
   const txn = (init: Parameters<typeof TxnRequest.create>[0]) => {
-    applyTxn(store, TxnRequest.create(init), noLease)
+    runAtOnce(applyTxn(store, TxnRequest.create(init), noLease))
     return since()
   }
   applyPut(store, putOf('a'), noLease)
@@ -47,9 +49,9 @@ test('operations are counted as etcd counts them', async () => {
   expect(since()).toEqual([0, 1, 0, 0, 0])
   applyPut(store, putOf('none', { lease: leaseId(5n) }), noLease)
   expect(since()).toEqual([0, 0, 0, 0, 0])
-  applyDeleteRange(store, deletion('a', true))
+  runAtOnce(applyDeleteRange(store, deletion('a', true)))
   expect(since()).toEqual([0, 1, 1, 1, 0])
-  applyDeleteRange(store, deletion('a'))
+  runAtOnce(applyDeleteRange(store, deletion('a')))
   expect(since()).toEqual([0, 0, 1, 0, 0])
 
   expect(txn({ success: puts('b') })).toEqual([1, 0, 0, 0, 2])
@@ -68,7 +70,7 @@ test('operations are counted as etcd counts them', async () => {
 test('a replacement store continues the counters of the old one', async () => {
   const [old, next] = [(await openFixture()).store, (await openFixture()).store]
   applyPut(old, putOf('a', { prevKv: true }), () => false)
-  applyDeleteRange(next, deletion('a'))
+  runAtOnce(applyDeleteRange(next, deletion('a')))
   next.counts.addAll(old.counts)
   expect({ ...next.counts }).toEqual({
     ranges: 1,

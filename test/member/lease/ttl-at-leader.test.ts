@@ -18,6 +18,7 @@ const LEASE = leaseId(7n)
 
 function setup() {
   const lessor = new Lessor({ minimumTtl: 2 })
+  const store = { openChanges: undefined as [] | undefined }
   const clock = { nowMs: 0 }
   const node = { committed: logIndex(1), term: term(2) }
   const leadership = { isLeader: true, leaderId: memberId(1n) }
@@ -39,6 +40,7 @@ function setup() {
     current: {
       state: {
         lessor,
+        store,
         membership: { votingMemberIds: () => [], member: (id) => ({ peerUrls: [`http://${id}`] }) },
       },
     },
@@ -47,11 +49,11 @@ function setup() {
   const leases = new LeaseKeeper({ ...member, forwarder })
   lessor.promote(0, 0)
   leases.tick()
-  const ask = (): void =>
-    new LeaseTtlReader({ ...member, leases, forwarder }).timeToLive(LEASE, false, (answer) =>
+  const ask = (withKeys = false): void =>
+    new LeaseTtlReader({ ...member, leases, forwarder }).timeToLive(LEASE, withKeys, (answer) =>
       answers.push(answer.kind === 'found' ? answer.ttlSeconds : answer.code),
     )
-  return { leases, member, lessor, clock, node, leadership, questions, answers, ask }
+  return { leases, member, lessor, store, clock, node, leadership, questions, answers, ask }
 }
 
 test('a lease whose grant is committed is found, although the leader has yet to apply it', () => {
@@ -104,4 +106,17 @@ test('a leader that was replaced unknowingly does not report a newer lease as mi
   lessor.demote()
   for (const confirmed of questions) confirmed('LEADER_CHANGED')
   expect(answers).toEqual(['asks http://2', 'renews at http://2'])
+})
+
+test('the keys of a lease are not listed between the slices of an entry', () => {
+  const { lessor, node, store, questions, answers, ask } = setup()
+  lessor.grant(LEASE, 5, 0)
+  node.committed = logIndex(2)
+  ask(true)
+  store.openChanges = []
+  questions.shift()?.(undefined)
+  expect(answers).toEqual([])
+  store.openChanges = undefined
+  questions.shift()?.(undefined)
+  expect(answers).toEqual([5])
 })

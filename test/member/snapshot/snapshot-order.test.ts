@@ -77,6 +77,7 @@ function setup() {
     apply: ({ index }) => {
       done.push(`apply ${index}`)
       host.onApply(index)
+      return true
     },
     backendKeepsUp: () => true,
     onApplied: nothing,

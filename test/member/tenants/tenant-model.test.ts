@@ -1,9 +1,11 @@
 // Goal: tenants stay within their quotas, and a request that fits is accepted. Method: random puts, deletions and nested
 // transactions, of which any number are in flight, and are applied in any order or fail. A real MVCC store applies them; the
 // model is the size of its rows, read back after every step.
+
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { bytesFromText as bytes } from '../../../src/base/bytes/byte-text.js'
+import { runAtOnce } from '../../../src/base/scheduling/sliced-work.js'
 import { ANONYMOUS } from '../../../src/core/auth/authorize.js'
 import { applyTxn } from '../../../src/core/mvcc/txn/txn-request.js'
 import type { ProposalDone } from '../../../src/member/admission/proposal-admission.js'
@@ -115,7 +117,7 @@ test('usage is that of the model and within the limits, whatever is in flight', 
   } as unknown as TenantsOptions
   let tenants = new Tenants(options, TENANTS)
   const apply = (request: rpc.TxnRequest): void => {
-    const outcome = applyTxn(store, request, () => true)
+    const outcome = runAtOnce(applyTxn(store, request, () => true))
     if (outcome.kind === 'done') tenants.changed('txn', outcome.result.events)
   }
   const settle = (at: number, isApplied: boolean): void => {

@@ -107,9 +107,9 @@ test('a lease revocation is one response of deletions in key order, live and fro
     write((transaction) => transaction.put(utf8.encode(key), utf8.encode(`v${key}`), lease))
   }
   write((transaction) => transaction.put(utf8.encode('b'), utf8.encode('kept'), NO_LEASE))
-  expect(lessor.keysOf(lease)).toEqual(['a', 'c'])
+  expect([...lessor.keysOf(lease)].sort()).toEqual(['a', 'c'])
   write((transaction) => {
-    for (const key of lessor.keysOf(lease)) transaction.deleteRange(key, '')
+    for (const keys of lessor.sortedKeysOf(lease)) transaction.deleteKeys(keys)
   })
   expect(lessor.revoke(lease)).toBe(true)
   expect([lessor.attachedKeyCount, lessor.leaseOf('a')]).toEqual([0, NO_LEASE])

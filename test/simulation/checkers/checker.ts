@@ -163,6 +163,7 @@ export class Observer {
     machine.apply = (request, nowMs, isAwaited) => {
       // Simulated responses are small. Every second one is deferred as if it were large.
       const applied = apply(request, nowMs, isAwaited && request.id % 2n === 0n)
+      if (applied === undefined) return undefined
       for (const checker of this.#told.onApplied) checker.onApplied(place, request, applied)
       return applied
     }

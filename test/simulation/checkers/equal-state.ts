@@ -87,6 +87,8 @@ export class EqualState implements Checker {
   afterEvent(place: SimulatedNode): void {
     const { member } = place
     if (member === undefined || !member.isServing) return
+    // The counts include a part of the next entry.
+    if (member.store.openChanges !== undefined) return
     const { appliedIndex } = member
     if (this.#seen.get(place) === appliedIndex) return
     this.#seen.set(place, appliedIndex)

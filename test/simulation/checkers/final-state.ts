@@ -34,7 +34,7 @@ export function compareWithModel(
   if (leases !== modelLeases)
     return `member ${place} has leases ${leases}, the model ${modelLeases}`
   for (const id of model.leaseIds()) {
-    const keys = member.state.lessor.keysOf(id as never).join(' ')
+    const keys = [...member.state.lessor.keysOf(id as never)].sort().join(' ')
     const modelKeys = model.leaseKeys(id).join(' ')
     if (keys !== modelKeys)
       return `member ${place}: lease ${id} holds ${keys}, the model ${modelKeys}`

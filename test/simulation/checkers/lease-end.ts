@@ -25,7 +25,7 @@ export class LeaseEnds implements Checker {
     if (member === undefined) return
     const id = leaseId(request.request.ID)
     const { lessor } = member.state
-    if (lessor.has(id) || lessor.keysOf(id).length > 0)
+    if (lessor.has(id) || [...lessor.keysOf(id)].length > 0)
       this.#fail(place, `lease ${id} still exists after the revocation`)
     const events = [...made]
     const { model } = this.#commits

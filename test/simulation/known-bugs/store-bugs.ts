@@ -250,6 +250,7 @@ export const STORE_BUGS: readonly KnownBug[] = [
         let last: PutResponse['prevKv']
         machine.apply = (entry, nowMs) => {
           const applied = apply(entry, nowMs)
+          if (applied === undefined) return undefined
           const { outcome } = applied
           if (entry.operation !== 'put' || outcome.kind !== 'applied') return applied
           const response = outcome.response as PutResponse
@@ -267,8 +268,8 @@ export const STORE_BUGS: readonly KnownBug[] = [
     create: () => ({
       member: (_place, member) => {
         const { lessor } = member.state
-        const keysOf = lessor.keysOf.bind(lessor)
-        lessor.keysOf = (id) => keysOf(id).slice(1)
+        const keysOf = lessor.sortedKeysOf.bind(lessor)
+        lessor.sortedKeysOf = (id) => [[...keysOf(id)].flat().slice(1)]
       },
     }),
   },

@@ -174,10 +174,10 @@ export class KeyIndex {
     this.#liveness.add(slot, main, false)
   }
 
-  /** All live keys of [start, end). */
-  liveKeys(start: string, end: string | undefined): LiveKeys {
+  /** The first `max` live keys of [start, end). */
+  liveKeys(start: string, end: string | undefined, max = Number.POSITIVE_INFINITY): LiveKeys {
     // Arrays that grow would take three times the memory, and a deletion may have little.
-    const keys = new Array<string>(this.countLive(start, end))
+    const keys = new Array<string>(Math.min(max, this.countLive(start, end)))
     const slots = new Uint32Array(keys.length)
     this.#ordered.findLive(start, end, keys.length, slots, keys)
     return { keys, slots }

@@ -98,23 +98,31 @@ export class KeyTree {
     foundKeys?: string[],
   ): void {
     let count = 0
-    let node = this.#root
-    while (node.kind === 'inner') node = childOf(node, childIndex(node.lows, start))
-    let leaf: Leaf | undefined = node
-    for (let at = lowerBound(leaf.keys, start); leaf !== undefined; at = 0) {
-      const { keys, slots } = leaf
+    /** Returns false once it has passed `end` or found `max` keys. */
+    const search = (node: Node, hasStart: boolean): boolean => {
+      if (node.kind === 'inner') {
+        const first = hasStart ? childIndex(node.lows, start) : 0
+        for (let at = first; at < node.children.length; at++) {
+          if (at > first && end !== undefined && (node.lows[at] as string) >= end) return false
+          const child = childOf(node, at)
+          // Deleted keys stay in the tree until they are compacted, and there can be millions.
+          if (child.live > 0 && !search(child, hasStart && at === first)) return false
+        }
+        return true
+      }
+      const { keys, slots } = node
       const isLeafInRange = end === undefined || (keys[keys.length - 1] ?? '') < end
       const until = isLeafInRange ? keys.length : lowerBound(keys, end)
-      const areAllLive = leaf.live === keys.length
-      for (; at < until && count < max; at++) {
+      const areAllLive = node.live === keys.length
+      for (let at = hasStart ? lowerBound(keys, start) : 0; at < until && count < max; at++) {
         const slot = slots[at] as number
         if (!areAllLive && !this.#isLive(slot)) continue
         if (foundKeys !== undefined) foundKeys[count] = keys[at] as string
         found[count++] = slot
       }
-      if (!isLeafInRange || count >= max) break
-      leaf = leaf.next
+      return isLeafInRange && count < max
     }
+    search(this.#root, true)
   }
 
   /**

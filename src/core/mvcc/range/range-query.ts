@@ -92,7 +92,7 @@ export function readRange(state: StoreState, query: RangeQuery, current: number)
   const at = readableRevision(state, query.revision ?? 0, current)
   if (typeof at !== 'number') return at
   if (query.end === '') return readOne(state, query, at, current)
-  const found = collect(state, query, { at, current, keysMax: Number.POSITIVE_INFINITY })
+  const found = collect(state, query, { at, keysMax: Number.POSITIVE_INFINITY })
   return resultOf(state, query, found, current)
 }
 
@@ -115,7 +115,7 @@ export function readRangeWithin(
     allowance.bytes -= result.kvs[0]?.length ?? 0
     return result
   }
-  const found = collect(state, query, { at, current, keysMax: allowance.keys })
+  const found = collect(state, query, { at, keysMax: allowance.keys })
   allowance.keys -= found.visited
   if (allowance.keys < 0) return undefined
   const { slots, links } = found
@@ -177,7 +177,7 @@ export function readKeysPage(
   const current = state.currentRevision
   const at = readableRevision(state, query.revision ?? 0, current)
   if (typeof at !== 'number') return at
-  const found = collect(state, query, { at, current, keysMax })
+  const found = collect(state, query, { at, keysMax })
   if (found.visited > keysMax) return undefined
   const fields = encodeKeysField(state, found, bytesMax)
   if (fields === undefined) return undefined
@@ -208,13 +208,13 @@ interface Collected extends FoundKeys {
 function collect(
   state: StoreState,
   query: RangeQuery,
-  bounds: Readonly<{ at: number; current: number; keysMax: number }>,
+  bounds: Readonly<{ at: number; keysMax: number }>,
 ): Collected {
   const { index } = state
   const end = endBound(query.end)
-  const { at, current, keysMax } = bounds
+  const { at, keysMax } = bounds
   const linksMax = Math.min(kvsMaxOf(query), keysMax + 1)
-  if (at === current) {
+  if (at === state.indexRevision) {
     const { slots, links } = index.newest(query.key, end, linksMax)
     const count = slots.length < linksMax ? slots.length : index.countLive(query.key, end)
     return { slots, links, count, visited: slots.length }

@@ -1,19 +1,24 @@
 import type { TombstoneRun } from '../rows.js'
 import { deleteEvent, type StoreEvent } from '../store-event.js'
 
+/** A bulk deletion, with the total size of its tombstones' values. */
+export interface SizedRun extends TombstoneRun {
+  readonly valueBytes: number
+}
+
 /**
  * The events of one transaction, in order. Those of a large deletion are created lazily, because
  * most have no watcher.
  */
 export class ChangeList implements Iterable<StoreEvent> {
-  readonly #parts: (StoreEvent | TombstoneRun)[] = []
+  readonly #parts: (StoreEvent | SizedRun)[] = []
   #length = 0
 
   get length(): number {
     return this.#length
   }
 
-  get parts(): readonly (StoreEvent | TombstoneRun)[] {
+  get parts(): readonly (StoreEvent | SizedRun)[] {
     return this.#parts
   }
 
@@ -22,9 +27,23 @@ export class ChangeList implements Iterable<StoreEvent> {
     this.#length++
   }
 
-  addTombstones(run: TombstoneRun): void {
+  addTombstones(run: SizedRun): void {
     this.#parts.push(run)
     this.#length += run.keys.length
+  }
+
+  /** The event with this sub revision; undefined if it belongs to a bulk deletion. */
+  eventAt(sub: number): StoreEvent | undefined {
+    const parts = this.#parts
+    let low = 0
+    let high = parts.length
+    while (low < high) {
+      const middle = (low + high) >>> 1
+      if ((parts[middle] as StoreEvent | SizedRun).sub < sub) low = middle + 1
+      else high = middle
+    }
+    const part = parts[low]
+    return part?.sub === sub && !('keys' in part) ? part : undefined
   }
 
   *[Symbol.iterator](): Generator<StoreEvent> {

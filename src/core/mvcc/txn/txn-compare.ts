@@ -32,11 +32,6 @@ export class Comparisons {
     this.#revision = state.currentRevision
   }
 
-  /** Whether the store is still at the revision of the comparisons. */
-  get isCurrent(): boolean {
-    return this.#revision === this.#state.currentRevision
-  }
-
   /** Number of comparisons that have been decided. Those after a false one are not evaluated. */
   get evaluatedCount(): number {
     return this.#evaluatedCount
@@ -67,7 +62,8 @@ export class Comparisons {
       const slot = index.slotOf(start)
       holds = slot === NO_SLOT || this.#holdsForSlot(compare, slot, allowance)
     } else {
-      index.walk(start, endBound(latin1FromBytes(compare.rangeEnd)), (key, slot) => {
+      const end = endBound(latin1FromBytes(compare.rangeEnd))
+      this.#walk(start, end, allowance.keys + 1, (key, slot) => {
         if (allowance.keys <= 0 || allowance.bytes <= 0) {
           this.#nextKey = key
           return false
@@ -78,6 +74,22 @@ export class Comparisons {
     }
     if (this.#nextKey !== undefined) return undefined
     return this.#hasKey ? holds : holdsFor(compare, undefined)
+  }
+
+  /** Like `KeyIndex.walk`, if `visit` stops within `keysMax` keys. May skip deleted keys. */
+  #walk(
+    start: string,
+    end: string | undefined,
+    keysMax: number,
+    visit: (key: string, slot: number) => boolean,
+  ): void {
+    const { index, indexRevision } = this.#state
+    if (this.#revision !== indexRevision) {
+      index.walk(start, end, visit)
+      return
+    }
+    const { keys, slots } = index.liveKeys(start, end, keysMax)
+    keys.every((key, at) => visit(key, slots[at] as number))
   }
 
   /** True for a key that is not live at the revision. */

@@ -1,5 +1,6 @@
 import { latin1FromBytes } from '../../../base/bytes/latin1.js'
 import { type LeaseId, NO_LEASE } from '../../../base/ids.js'
+import type { SlicedWork } from '../../../base/scheduling/sliced-work.js'
 import { KeyValue } from '../../../wire/mvccpb.js'
 import type {
   DeleteRangeRequest,
@@ -15,6 +16,7 @@ import type {
 import type { MvccStore } from '../mvcc-store.js'
 import type { RangeOutcome, RangeQuery } from '../range/range-query.js'
 import { type DeferredReads, headerAt, ResponseReads } from './response-reads.js'
+import { SliceAllowance } from './slice-allowance.js'
 import type { TransactionResult, WriteTransaction } from './write-transaction.js'
 
 /** Why a request was rejected when it was applied. Nothing was changed. */
@@ -39,6 +41,18 @@ export type WriteOutcome<Response> =
 type LeaseExists = (lease: LeaseId) => boolean
 type Read = (query: RangeQuery) => RangeOutcome
 
+/** An open write transaction, with the reads for its response and the work left in its slice. */
+interface Writing {
+  readonly transaction: WriteTransaction
+  readonly reads: ResponseReads
+  readonly allowance: SliceAllowance
+}
+
+/** An operation of a transaction takes about as long as deleting this many keys. */
+const OPERATION_KEYS = 4
+/** The same for reading the old row of a put, which can have more than a megabyte. */
+const REWRITE_KEYS = 256
+
 const failed = (code: WriteFailure['code']): WriteFailure => ({ kind: 'failed', code })
 
 /**
@@ -61,15 +75,19 @@ export function applyPut(
   return { kind: 'done', response, deferred: reads?.deferred, result: transaction.end() }
 }
 
-/** Applies a deletion; always succeeds. */
-export function applyDeleteRange(
+/** Applies a deletion; always succeeds. Here and below, only the last slice has a visible effect. */
+export function* applyDeleteRange(
   store: MvccStore,
   request: DeleteRangeRequest,
   isAwaited = true,
-): WriteOutcome<DeleteRangeResponse> {
+): SlicedWork<WriteOutcome<DeleteRangeResponse>> {
   const transaction = store.begin()
   const reads = new ResponseReads(transaction, isAwaited)
-  const response = deleteRange(transaction, request, reads)
+  const response = yield* deleteRange(request, {
+    transaction,
+    reads,
+    allowance: new SliceAllowance(),
+  })
   return { kind: 'done', response, deferred: reads.deferred, result: transaction.end() }
 }
 
@@ -77,18 +95,19 @@ export function applyDeleteRange(
  * Applies a transaction: compares on the state before, then checks every operation of the branches
  * that will run, then runs them under one revision.
  */
-export function applyTxn(
+export function* applyTxn(
   store: MvccStore,
   request: TxnRequest,
   leaseExists: LeaseExists,
   isAwaited = true,
-): WriteOutcome<TxnResponse> {
+): SlicedWork<WriteOutcome<TxnResponse>> {
   const checks = { ranges: 0, puts: 0, deletes: 0, putBytes: 0 }
   const read: Read = (query) => {
     checks.ranges++
     return store.range(query)
   }
-  const plan = planTxn(request, store, checks)
+  const allowance = new SliceAllowance()
+  const plan = yield* planTxn(request, store, checks, allowance)
   const code = checkPlan(plan, store, read, leaseExists)
   const isReadOnly = code === undefined && isReadOnlyTxn(request)
   // As in etcd, the reads before a write count as a separate store transaction.
@@ -97,7 +116,7 @@ export function applyTxn(
   const transaction = store.begin()
   if (isReadOnly) transaction.addRanges(checks.ranges)
   const reads = new ResponseReads(transaction, isAwaited)
-  const { succeeded, responses } = run(plan, transaction, reads)
+  const { succeeded, responses } = yield* run(plan, { transaction, reads, allowance })
   const result = transaction.end()
   const response = { header: headerAt(result.revision), succeeded, responses }
   return { kind: 'done', response, deferred: reads.deferred, result }
@@ -124,19 +143,25 @@ interface Plan {
 type Step = Readonly<{ operation: RequestOp; nested: Plan | undefined }>
 
 /** Evaluates the comparisons of a transaction, and of the nested ones in the branches that run. */
-function planTxn(request: TxnRequest, store: MvccStore, counts: { ranges: number }): Plan {
+function* planTxn(
+  request: TxnRequest,
+  store: MvccStore,
+  counts: { ranges: number },
+  allowance: SliceAllowance,
+): SlicedWork<Plan> {
   const comparisons = store.comparisons(request.compare)
-  const unlimited = { bytes: Number.POSITIVE_INFINITY, keys: Number.POSITIVE_INFINITY }
-  const succeeded = comparisons.evaluate(unlimited) === true
+  let succeeded = comparisons.evaluate(allowance)
+  while (succeeded === undefined) {
+    yield* allowance.nextSlice()
+    succeeded = comparisons.evaluate(allowance)
+  }
   counts.ranges += comparisons.evaluatedCount
-  const branch = succeeded ? request.success : request.failure
-  const steps = branch.map((operation) => {
+  const steps: Step[] = []
+  for (const operation of succeeded ? request.success : request.failure) {
     const { requestTxn } = operation
-    return {
-      operation,
-      nested: requestTxn === undefined ? undefined : planTxn(requestTxn, store, counts),
-    }
-  })
+    const nested = requestTxn && (yield* planTxn(requestTxn, store, counts, allowance))
+    steps.push({ operation, nested })
+  }
   return { succeeded, steps }
 }
 
@@ -182,9 +207,29 @@ export function checkRangeRevision(
   return wanted < store.compactedRevision ? 'COMPACTED' : undefined
 }
 
-function run(plan: Plan, transaction: WriteTransaction, reads: ResponseReads): TxnResponse {
+function* run(plan: Plan, writing: Writing): SlicedWork<TxnResponse> {
+  const { transaction, reads, allowance } = writing
   const responses: ResponseOp[] = []
-  for (const step of plan.steps) responses.push(runStep(step, transaction, reads))
+  for (const { operation, nested } of plan.steps) {
+    if (allowance.isSpent) yield* allowance.nextSlice()
+    const { requestRange, requestPut, requestDeleteRange } = operation
+    // The API rejects an empty operation. In a Raft entry it does nothing, as in etcd.
+    let response: ResponseOp = NO_RESPONSE
+    if (nested !== undefined) {
+      response = { ...NO_RESPONSE, responseTxn: yield* run(nested, writing) }
+    } else if (requestRange !== undefined) {
+      transaction.addRanges(1)
+      response = { ...NO_RESPONSE, responseRange: reads.range(requestRange) }
+    } else if (requestPut !== undefined) {
+      response = { ...NO_RESPONSE, responsePut: put(transaction, requestPut, reads) }
+      if (requestPut.ignoreValue || requestPut.ignoreLease) allowance.keys -= REWRITE_KEYS
+    } else if (requestDeleteRange !== undefined) {
+      const responseDeleteRange = yield* deleteRange(requestDeleteRange, writing)
+      response = { ...NO_RESPONSE, responseDeleteRange }
+    }
+    responses.push(response)
+    allowance.keys -= OPERATION_KEYS
+  }
   // A nested response has a header without a revision; the outermost gets its own at the end.
   return { header: headerAt(0), succeeded: plan.succeeded, responses }
 }
@@ -195,26 +240,6 @@ const NO_RESPONSE = {
   responseDeleteRange: undefined,
   responseTxn: undefined,
 } as const satisfies ResponseOp
-
-function runStep(
-  { operation, nested }: Step,
-  transaction: WriteTransaction,
-  reads: ResponseReads,
-): ResponseOp {
-  if (nested !== undefined) return { ...NO_RESPONSE, responseTxn: run(nested, transaction, reads) }
-  const { requestRange, requestPut, requestDeleteRange } = operation
-  if (requestRange !== undefined) {
-    transaction.addRanges(1)
-    return { ...NO_RESPONSE, responseRange: reads.range(requestRange) }
-  }
-  if (requestPut !== undefined) {
-    return { ...NO_RESPONSE, responsePut: put(transaction, requestPut, reads) }
-  }
-  // The API rejects an empty operation. In a Raft entry it does nothing, as in etcd.
-  if (requestDeleteRange === undefined) return NO_RESPONSE
-  const responseDeleteRange = deleteRange(transaction, requestDeleteRange, reads)
-  return { ...NO_RESPONSE, responseDeleteRange }
-}
 
 /** `reads` is needed only with `prev_kv`. */
 function put(
@@ -245,17 +270,22 @@ function write(
   return { header: headerAt(transaction.put(key, value, lease)), prevKv }
 }
 
-function deleteRange(
-  transaction: WriteTransaction,
+function* deleteRange(
   request: DeleteRangeRequest,
-  reads: ResponseReads,
-): DeleteRangeResponse {
-  const remove = (prevKvs: readonly KeyValue[]): DeleteRangeResponse => {
-    const key = latin1FromBytes(request.key)
-    const deleted = transaction.deleteRange(key, latin1FromBytes(request.rangeEnd))
-    return { header: headerAt(transaction.revision), deleted, prevKvs }
+  { transaction, reads, allowance }: Writing,
+): SlicedWork<DeleteRangeResponse> {
+  const respond = (prevKvs: readonly KeyValue[]) => ({ header: headerAt(0), deleted: 0, prevKvs })
+  if (request.prevKv) transaction.addRanges(1)
+  const response = request.prevKv ? reads.withPrevious(request, respond) : respond([])
+  const [key, end] = [latin1FromBytes(request.key), latin1FromBytes(request.rangeEnd)]
+  transaction.addDeletes(1)
+  for (;;) {
+    const deleted = transaction.deleteRange(key, end, allowance.keys)
+    response.deleted += deleted
+    allowance.keys -= deleted
+    if (!allowance.isSpent) break
+    yield* allowance.nextSlice()
   }
-  if (!request.prevKv) return remove([])
-  transaction.addRanges(1)
-  return reads.withPrevious(request, remove)
+  response.header = headerAt(transaction.revision)
+  return response
 }

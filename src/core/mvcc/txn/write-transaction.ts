@@ -13,7 +13,7 @@ import {
 } from '../range/range-query.js'
 import { positionAfter, type ReadPosition } from '../range/read-position.js'
 import { deleteEvent, LargePutEvent, type StoreEvent, type StoreEvents } from '../store-event.js'
-import type { StoreState } from '../store-state.js'
+import type { OpenTransaction, StoreState } from '../store-state.js'
 import { encodeKeyValue, encodeTombstone } from '../stored-key-value.js'
 import { ChangeList } from './change-list.js'
 
@@ -28,10 +28,12 @@ export interface TransactionResult {
 /**
  * Changes that share one main revision. They are visible to this transaction's `range` immediately,
  * and to all readers after `end`. There is no rollback, so requests must be validated first.
+ *
+ * The backend receives the rows only at `end`. A flush, a snapshot or a crash while the transaction
+ * is open therefore contains no part of it.
  */
-export class WriteTransaction {
+export class WriteTransaction implements OpenTransaction {
   readonly #state: StoreState
-  readonly #onEnd: () => void
   /** Revision of the store when the transaction began. */
   readonly beginRevision: number
   readonly #events: StoreEvent[] = []
@@ -44,9 +46,8 @@ export class WriteTransaction {
   #deletes = 0
   #putBytes = 0
 
-  constructor(state: StoreState, onEnd: () => void) {
+  constructor(state: StoreState) {
     this.#state = state
-    this.#onEnd = onEnd
     this.beginRevision = state.currentRevision
   }
 
@@ -64,6 +65,19 @@ export class WriteTransaction {
   get position(): ReadPosition {
     const subEnd = this.changeCount
     return subEnd === 0 ? positionAfter(this.beginRevision) : { main: this.revision, subEnd }
+  }
+
+  get events(): StoreEvents {
+    return this.#list ?? this.#events
+  }
+
+  rowAt(sub: number): Uint8Array | undefined {
+    return (this.#list === undefined ? this.#events[sub] : this.#list.eventAt(sub))?.kv
+  }
+
+  /** Counts operations that delete a key or a range. */
+  addDeletes(count: number): void {
+    this.#deletes += count
   }
 
   /** Counts reads that were made for this transaction. */
@@ -88,7 +102,7 @@ export class WriteTransaction {
     invariant(this.#isOpen, 'a transaction is not written after its end')
     this.#puts++
     this.#putBytes += key.length + value.length
-    const { index, rows } = this.#state
+    const { index } = this.#state
     const name = latin1FromBytes(key)
     const main = this.beginRevision + 1
     const sub = this.changeCount
@@ -99,7 +113,6 @@ export class WriteTransaction {
     const keyValue = { key, createRevision, modRevision, version, value, lease }
     const kv = isWorthReferencing(value) ? new LargeKeyValue(keyValue) : encodeKeyValue(keyValue)
     index.setRowBytes(slot, kv.length)
-    rows.appendRow(main, sub, false, kv)
     const isCreate = version === 1
     this.#add(
       kv instanceof LargeKeyValue
@@ -110,10 +123,12 @@ export class WriteTransaction {
     return modRevision
   }
 
-  /** Deletes a range (see RangeQuery for `end`). Returns the number of deleted keys. */
-  deleteRange(key: string, end: string): number {
+  /**
+   * Deletes the first `keysMax` live keys of a range (see RangeQuery for `end`). Returns their
+   * number.
+   */
+  deleteRange(key: string, end: string, keysMax = Number.POSITIVE_INFINITY): number {
     invariant(this.#isOpen, 'a transaction is not written after its end')
-    this.#deletes++
     const { attachments, index } = this.#state
     if (end === '') {
       const slot = index.slotOf(key)
@@ -122,31 +137,32 @@ export class WriteTransaction {
       attachments.detach([key])
       return 1
     }
-    const live = index.liveKeys(key, endBound(end))
+    const live = index.liveKeys(key, endBound(end), keysMax)
     this.#deleteKeys(live)
-    attachments.detach(live.keys)
     return live.keys.length
   }
 
-  /** Deletes the keys of a lease, and leaves it to the revoke to detach them. */
-  deleteLeased(leased: LiveKeys): void {
+  /** Deletes live keys, which must be in ascending order. Each counts as one operation. */
+  deleteKeys(keys: readonly string[]): void {
     invariant(this.#isOpen, 'a transaction is not written after its end')
-    this.#deletes += leased.keys.length
-    this.#deleteKeys(leased)
+    this.#deletes += keys.length
+    const slots = Uint32Array.from(keys, (key) => this.#state.index.slotOf(key))
+    this.#deleteKeys({ keys, slots })
   }
 
-  /** Many keys are deleted in bulk. The keys stay attached to their leases. */
+  /** Many keys are deleted in bulk. */
   #deleteKeys(live: LiveKeys): void {
-    const { index, rows } = this.#state
+    const { attachments, index, rows } = this.#state
     const { keys, slots } = live
+    attachments.detach(keys)
     if (rows.tombstones === undefined || keys.length < rows.tombstones.keysMin) {
       for (const slot of slots) this.#delete(slot)
       return
     }
-    const run = { main: this.beginRevision + 1, sub: this.changeCount, keys }
-    rows.tombstones.append(run, index.deleteMany(live, run.main, run.sub))
+    const [main, sub] = [this.beginRevision + 1, this.changeCount]
+    const valueBytes = index.deleteMany(live, main, sub)
     this.#list ??= this.#listOfAll()
-    this.#list.addTombstones(run)
+    this.#list.addTombstones({ main, sub, keys, valueBytes })
   }
 
   #listOfAll(): ChangeList {
@@ -159,6 +175,7 @@ export class WriteTransaction {
   end(): TransactionResult {
     invariant(this.#isOpen, 'a transaction ends once')
     this.#isOpen = false
+    this.#appendRows()
     const now = this.revision
     this.#state.currentRevision = now
     this.#state.counts.add({
@@ -167,17 +184,26 @@ export class WriteTransaction {
       deletes: this.#deletes,
       putBytes: this.#putBytes,
     })
-    this.#onEnd()
-    return { revision: now, events: this.#list ?? this.#events }
+    this.#state.transaction = undefined
+    return { revision: now, events: this.events }
+  }
+
+  #appendRows(): void {
+    const { rows } = this.#state
+    const main = this.beginRevision + 1
+    for (const part of this.#list?.parts ?? this.#events) {
+      if ('keys' in part) rows.tombstones?.append(part, part.valueBytes)
+      else if (part.type === 'PUT') rows.appendRow(main, part.sub, false, part.large ?? part.kv)
+      else rows.appendRow(main, part.sub, true, encodeTombstone(part.key))
+    }
   }
 
   #delete(slot: number): void {
-    const { index, rows } = this.#state
+    const { index } = this.#state
     const key = index.keyOf(slot)
     const main = this.beginRevision + 1
     const sub = this.changeCount
     index.delete(slot, main, sub)
-    rows.appendRow(main, sub, true, encodeTombstone(key))
     this.#add(deleteEvent(key, { main, sub }))
   }
 

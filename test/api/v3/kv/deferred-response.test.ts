@@ -9,6 +9,7 @@ import { type Part, unpooled } from '../../../../src/base/bytes/buffer-pool.js'
 import { errors } from '../../../../src/base/errors.js'
 import { revision } from '../../../../src/base/ids.js'
 import { MemoryBudget } from '../../../../src/base/scheduling/memory-budget.js'
+import { runAtOnce } from '../../../../src/base/scheduling/sliced-work.js'
 import { applyTxn } from '../../../../src/core/mvcc/txn/txn-request.js'
 import { STATUS } from '../../../../src/net/grpc/status.js'
 import type { ChunkedResponse, RpcFailure } from '../../../../src/ports/rpc.js'
@@ -91,7 +92,7 @@ async function expectedResponse(request: rpc.TxnRequest): Promise<Uint8Array> {
     transaction.rangeWithin = (query) => transaction.range(query)
     return transaction
   }
-  const outcome = applyTxn(store, request, () => false)
+  const outcome = runAtOnce(applyTxn(store, request, () => false))
   if (outcome.kind === 'failed') throw new Error(outcome.code)
   const header = gateway.local.member.header(outcome.result.revision)
   return rpc.TxnResponse.encode({ ...outcome.response, header })
