@@ -31,6 +31,11 @@ export const errors = {
   VALUE_PROVIDED: permanent('etcdserver: value is provided', 3),
   LEASE_PROVIDED: permanent('etcdserver: lease is provided', 3),
   TOO_MANY_OPS: permanent('etcdserver: too many operations in txn request', 3),
+  /** Not an etcd error. */
+  TOO_MANY_COMPARED_KEYS: permanent(
+    'etcdserver: the comparisons of a txn request cover more than 1000000 keys; compare smaller ranges',
+    3,
+  ),
   DUPLICATE_KEY: permanent('etcdserver: duplicate key given in txn request', 3),
   INVALID_CLIENT_API_VERSION: permanent('etcdserver: invalid client api version', 3),
   INVALID_SORT_OPTION: permanent('etcdserver: invalid sort option', 3),

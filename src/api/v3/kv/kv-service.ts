@@ -2,6 +2,7 @@ import type { ErrorCode } from '../../../base/errors.js'
 import type { Revision } from '../../../base/ids.js'
 import { putCost, txnCost } from '../../../core/apply/request-cost.js'
 import { checkRangeRequest, queryOf } from '../../../core/mvcc/range/range-request.js'
+import { COMPARED_KEYS_MAX, comparedKeys } from '../../../core/mvcc/txn/compared-keys.js'
 import {
   checkDeleteRangeRequest,
   checkPutRequest,
@@ -204,8 +205,10 @@ function serveTxn(
     return
   }
   if (!isReadOnlyTxn(request)) {
-    const done = replyToWrite(context, call)
-    proposeWithinQuota(context, call, change, txnCost(request), done)
+    if (comparedKeys(request, context.member.store, COMPARED_KEYS_MAX) > COMPARED_KEYS_MAX) {
+      // The error reveals the size of the ranges, so the permission check comes first.
+      whenAllowed(context, call, change, () => call.fail(failureOf('TOO_MANY_COMPARED_KEYS')))
+    } else proposeWithinQuota(context, call, change, txnCost(request), replyToWrite(context, call))
     return
   }
   const copy = rpc.TxnRequest.decode(change.encoded.slice())
