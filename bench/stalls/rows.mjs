@@ -1,0 +1,200 @@
+/**
+ * The most expensive known request of each method, in groups that each start a new cluster. A row
+ * is `[title, request, burst]`: the request runs alone, and then `burst` times at once. It receives
+ * its number, which is 0 when it runs alone. Steps without a burst change the data for later rows.
+ */
+import { field, number, readFields } from '../lib/grpc-frames.mjs'
+import { inParallel } from './client.mjs'
+
+const BURST = 64
+const PUTS_PER_TXN = 128
+/** With the default `--max-txn-ops`, three levels of this width are the largest transaction. */
+const TXN_WIDTH = 42
+const PERMISSIONS = 2000
+/** This lease has half of the keys. The other leases share the rest. */
+const LARGE_LEASE = 1
+
+const times = (count, create) => Array.from({ length: count }, (_, at) => create(at))
+const join = (...fields) => Buffer.concat(fields.flat())
+const range = (prefix) => join(field(1, `${prefix}/`), field(2, `${prefix}0`))
+/** The keys of a lease are scattered, and arrive in no order. */
+const keyOf = (at) => `/k/${at % 2}/${(Math.imul(at, 2654435761) >>> 0).toString(16)}`
+const putOp = (key, lease = 0) =>
+  field(2, field(2, join(field(1, key), field(2, 'v'), number(3, lease))))
+const nest = (operations) => field(2, field(4, join(operations)))
+const largestTxn = (operationOf) => {
+  const level = (create) => times(TXN_WIDTH, create)
+  return join(
+    level((a) =>
+      nest(
+        level((b) => nest(level((c) => operationOf(`${a.toString(36)}.${b.toString(36)}.${c}`)))),
+      ),
+    ),
+  )
+}
+const compare = (target, prefix) =>
+  field(1, join(number(1, 1), number(2, target), field(3, `${prefix}/`), field(64, `${prefix}0`)))
+const [MOD, VALUE] = [2, 3]
+
+async function fillKeys(client, { keys, leases }) {
+  await inParallel(leases, 256, (at) =>
+    client.call('Lease/LeaseGrant', number(1, 86_400), number(2, at + 1)),
+  )
+  const leaseOf = (at) => (at % 2 === 0 ? LARGE_LEASE : 2 + ((at >>> 1) % (leases - 1)))
+  await inParallel(Math.ceil(keys / PUTS_PER_TXN), 8, (txn) => {
+    const ats = times(PUTS_PER_TXN, (at) => txn * PUTS_PER_TXN + at).filter((at) => at < keys)
+    return client.call('KV/Txn', ...ats.map((at) => putOp(keyOf(at), leaseOf(at))))
+  })
+}
+
+function keyRows(client, sizes) {
+  const call =
+    (method, ...fields) =>
+    () =>
+      client.call(method, ...fields)
+  const all = range('/k')
+  const lease = number(1, LARGE_LEASE)
+  const watches = client.open('Watch/Watch')
+  const onWatches = (messages) => client.exchange(watches, messages, messages.length)
+  const revision = async () =>
+    readFields(readFields((await client.call('Maintenance/Status')).start).get(1)).get(3)
+  const [puts, reads] = [
+    largestTxn((key) => putOp(key)),
+    largestTxn((key) => field(2, field(1, field(1, key)))),
+  ]
+  const deletes = largestTxn((key) => field(2, field(3, join(field(1, key), field(2, `${key}0`)))))
+  const watchedDeletion = (method, request) => async () => {
+    const stream = client.open('Watch/Watch')
+    await client.exchange(stream, [field(1, join(all, number(6, 1)))], 1)
+    const results = await Promise.all([
+      client.call(method, request),
+      client.exchange(stream, [], 1),
+    ])
+    stream.close()
+    return results[0]
+  }
+  return [
+    ['Put, Txn, LeaseGrant: fill', () => fillKeys(client, sizes)],
+    ['Watch: create', () => onWatches(times(sizes.watches, (at) => field(1, field(1, keyOf(at)))))],
+    ['Watch: 8,000 progress requests', () => client.exchange(watches, times(8000, () => field(3, '')), 1)],
+    ['Range: all keys', call('KV/Range', all), 4],
+    ['Range: sorted by value', call('KV/Range', all, number(5, 1), number(6, 4)), 2],
+    ['Range: a page', call('KV/Range', all, number(3, 1000)), 2000],
+    ['Range: a page of keys', call('KV/Range', all, number(3, 1000), number(8, 1)), 2000],
+    ['Range: count at an old revision', call('KV/Range', all, number(4, 100), number(9, 1)), 16],
+    ['RangeStream: all keys', call('KV/RangeStream', all), 4],
+    ['Put: 1.4 MB', call('KV/Put', field(1, 'large'), field(2, Buffer.alloc(1.4e6))), BURST],
+    ['Txn: 74,088 puts', call('KV/Txn', puts), 4],
+    ['Txn: 74,088 reads', call('KV/Txn', reads), 4],
+    ['Txn: 74,088 deletions', call('KV/Txn', deletes), 4],
+    ['Txn: compare values', call('KV/Txn', compare(VALUE, '/k/0'), putOp('x')), 2],
+    [
+      'Txn: compare too many keys',
+      call('KV/Txn', ...times(128, () => compare(MOD, '/k')), putOp('x')),
+      BURST,
+    ],
+    ['Txn: compare without a write', call('KV/Txn', ...times(8, () => compare(MOD, '/k'))), 4],
+    ['LeaseTimeToLive: with keys', call('Lease/LeaseTimeToLive', lease, number(2, 1)), 16],
+    ['LeaseLeases', call('Lease/LeaseLeases'), BURST],
+    [
+      'LeaseKeepAlive: every lease',
+      () =>
+        client.exchange(
+          client.open('Lease/LeaseKeepAlive'),
+          times(sizes.leases, (at) => number(1, at + 1)),
+          sizes.leases,
+        ),
+    ],
+    ['Leader', call('Election/Leader', field(1, '/k')), 4],
+    ['Hash', call('Maintenance/Hash'), 4],
+    ['HashKV', call('Maintenance/HashKV'), BURST],
+    ['Snapshot', call('Maintenance/Snapshot'), 2],
+    ['Status', call('Maintenance/Status'), 2000],
+    ['Space', call('Overview/Space', field(1, '/k/')), 16],
+    ['Metrics', call('Overview/Metrics'), 500],
+    ['GET /metrics', () => client.http('GET', '/metrics'), BURST],
+    ['LeaseRevoke: half of the keys, watched', watchedDeletion('Lease/LeaseRevoke', lease)],
+    [
+      'DeleteRange: the other half, watched',
+      watchedDeletion('KV/DeleteRange', join(all, number(3, 1))),
+    ],
+    ['Range: a page of deleted keys', call('KV/Range', all, number(3, 1)), 2000],
+    ['GET /readyz', () => client.http('GET', '/readyz'), BURST],
+    ['Compact', async () => client.call('KV/Compact', number(1, await revision()), number(2, 1))],
+    ['Defragment', call('Maintenance/Defragment'), 2],
+    ['Watch: close', async () => void watches.close()],
+  ]
+}
+
+function authRows(client, { users, watches }) {
+  const auth = (method, ...fields) => client.call(`Auth/${method}`, ...fields)
+  const logIn = async (name) => {
+    const { start, error } = await auth('Authenticate', field(1, name), field(2, 'secret'))
+    return { error, token: start && String(readFields(start).get(2)) }
+  }
+  const addUser = async (name, role) => {
+    await auth('UserAdd', field(1, name), field(2, 'secret'))
+    return auth('UserGrantRole', field(1, name), field(2, role))
+  }
+  const permission = (at) => join(field(2, `/s/${at}/`), field(3, `/s/${at}0`))
+  const grant = (at) =>
+    auth('RoleGrantPermission', field(1, 'shared'), field(2, join(number(1, 2), permission(at))))
+  const watchAs = async (at) => {
+    const { error, token } = await logIn(`u${at}`)
+    client.token = token
+    const messages = times(Math.ceil(watches / users), () => field(1, range('/s/0')))
+    return error
+      ? { error }
+      : client.exchange(client.open('Watch/Watch'), messages, messages.length)
+  }
+  const setUp = async () => {
+    await auth('RoleAdd', field(1, 'shared'))
+    await inParallel(PERMISSIONS, 32, grant)
+    await addUser('root', 'root')
+    await inParallel(users, 4, (at) => addUser(`u${at}`, 'shared'))
+    await auth('AuthEnable')
+    await inParallel(users, 1, watchAs)
+    client.token = (await logIn('root')).token
+  }
+  return [
+    ['RoleAdd, UserAdd, AuthEnable, Authenticate, Watch: fill', setUp],
+    ['UserList', () => auth('UserList'), 2000],
+    ['RoleGet', () => auth('RoleGet', field(1, 'shared')), 500],
+    ['RoleGrantPermission', (at) => grant(PERMISSIONS + at), BURST],
+    [
+      'RoleRevokePermission',
+      (at) => auth('RoleRevokePermission', field(1, 'shared'), permission(at + 1)),
+      BURST,
+    ],
+    [
+      'UserChangePassword',
+      (at) => auth('UserChangePassword', field(1, `u${at}`), field(2, 'other')),
+      BURST,
+    ],
+    ['UserDelete', (at) => auth('UserDelete', field(1, `u${at}`)), BURST],
+    ['RoleDelete', () => auth('RoleDelete', field(1, 'shared'))],
+    ['AuthDisable', () => auth('AuthDisable')],
+  ]
+}
+
+function v2Rows(client, { keys }) {
+  const v2 = (method, path, body) => () => client.http(method, `/v2/keys${path}`, body)
+  return [
+    ['v2 PUT: fill', () => inParallel(keys, 64, (at) => v2('PUT', keyOf(at), 'value=v')())],
+    ['v2 GET: recursive', v2('GET', '/k?recursive=true'), 4],
+    [
+      'v2 GET: recursive, sorted, with a quorum',
+      v2('GET', '/k?recursive=true&sorted=true&quorum=true'),
+      4,
+    ],
+    ['v2 POST: to a large directory', v2('POST', '/k/0', 'value=v'), BURST],
+    [
+      'v2 PUT: TTL of a large directory',
+      v2('PUT', '/k/0', 'dir=true&prevExist=true&ttl=3600'),
+      BURST,
+    ],
+    ['v2 DELETE: recursive', v2('DELETE', '/k?recursive=true')],
+  ]
+}
+
+export const GROUPS = { keys: keyRows, auth: authRows, v2: v2Rows }
