@@ -81,7 +81,7 @@ export interface MemberParts {
 export function assembleMember(options: MemberOptions): MemberParts {
   const { id, clusterId, settings, node, storage, snapshotIndex, unsavedHardState, hub } = options
   const { clock, scheduler, every, log, wal, network, leaderCalls, requestIds, passwords } = options
-  const { installState, stageSnapshot, isShortOfMemory, endProcess, onRemoved } = options
+  const { installState, stageSnapshot, memoryMonitor, endProcess, onRemoved } = options
   const { observer, authObserver, tracer, onEntryApplied } = options
 
   // Shared state, logging and metrics.
@@ -250,8 +250,7 @@ export function assembleMember(options: MemberOptions): MemberParts {
   const compactor = new Compactor({
     clock,
     log,
-    memoryBudget: options.memoryBudget,
-    memoryUsedShare: options.memoryUsedShare,
+    memoryMonitor,
     observer,
     scheduler,
     settings,
@@ -278,7 +277,7 @@ export function assembleMember(options: MemberOptions): MemberParts {
   const admission: ProposalAdmission = new ProposalAdmission({
     clock,
     id,
-    isShortOfMemory,
+    memoryMonitor,
     memoryBudget: options.memoryBudget,
     network,
     node,

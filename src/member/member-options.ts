@@ -5,6 +5,7 @@ import type { MemoryStorage } from '../core/raft/memory-storage.js'
 import type { RawNode } from '../core/raft/raw-node.js'
 import type { Clock, Scheduler } from '../ports/clock.js'
 import type { Log } from '../ports/log.js'
+import type { MemoryMonitor } from '../ports/memory.js'
 import type { Passwords } from '../ports/passwords.js'
 import type { PeerEvents, PeerNetwork } from '../ports/peer-network.js'
 import type { RequestTracer } from '../ports/tracing.js'
@@ -29,10 +30,8 @@ export interface SharedPorts {
   readonly leaderCalls: LeaderCalls
   /** Hashes the plaintext passwords that etcd 3.4 puts into the Raft log. */
   readonly passwords: Passwords
-  /** Whether a write of this size must be rejected because memory is low. */
-  readonly isShortOfMemory?: ((bytes: number) => boolean) | undefined
-  /** The memory use as a fraction of the memory use at which writes are rejected. */
-  readonly memoryUsedShare?: (() => number) | undefined
+  /** Default: the member is never short of memory. */
+  readonly memoryMonitor?: MemoryMonitor | undefined
   /** The memory that the member may hold on behalf of its clients. Default: unlimited. */
   readonly memoryBudget?: MemoryBudget | undefined
   readonly observer?: MemberObserver | undefined

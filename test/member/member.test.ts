@@ -1,5 +1,6 @@
 // Goal: a member reports its status, rejects what it cannot accept, and reports what it did.
 // Method: in-memory members with a fake clock.
+
 import { describe, expect, test } from 'vitest'
 import { idToHex, leaseId, memberId, revision } from '../../src/base/ids.js'
 import { MemoryBudget } from '../../src/base/scheduling/memory-budget.js'
@@ -11,6 +12,7 @@ import * as rpc from '../../src/wire/rpc.js'
 import { V2Request } from '../../src/wire/v2-request.js'
 import { diskError } from '../store/wal/memory-disk.js'
 import { linesOf, MemberGroup, observedOf, wordOf } from './member-group.js'
+import { withMemory } from './memory-monitor.js'
 
 const grant = (id: bigint, TTL = 5) => rpc.LeaseGrantRequest.encode({ ID: leaseId(id), TTL })
 const proposeV2 = async (group: MemberGroup, request: Partial<V2Request>, at = 0) =>
@@ -83,8 +85,8 @@ describe('a request is rejected', () => {
   test('while memory is short, if it adds data', async () => {
     const asked: number[] = []
     let isShort = false
-    const isShortOfMemory = (bytes: number) => asked.push(bytes) > 0 && isShort
-    const group = await MemberGroup.start(1, { ports: { isShortOfMemory } })
+    const shouldReject = (bytes: number) => asked.push(bytes) > 0 && isShort
+    const group = await MemberGroup.start(1, { ports: withMemory({ shouldReject }) })
     const key = Buffer.from('a')
     const put = rpc.RequestOp.create({ requestPut: rpc.PutRequest.create({ key }) })
     const deletion = rpc.RequestOp.create({

@@ -86,7 +86,7 @@ export interface ProposalAdmissionOptions
     MemberOptions,
     | 'clock'
     | 'id'
-    | 'isShortOfMemory'
+    | 'memoryMonitor'
     | 'memoryBudget'
     | 'network'
     | 'node'
@@ -207,14 +207,16 @@ export class ProposalAdmission {
   }
 
   #verdict(operation: Operation, encoded: Uint8Array): Verdict {
-    const { current, isShortOfMemory, proposals, space } = this.#options
+    const { current, memoryMonitor, proposals, space } = this.#options
     if (!LIMITED_OPERATIONS.has(operation)) {
       const isLimited = growsLargeAuthState(operation, current.state.auth.revision)
-      return isLimited && isShortOfMemory?.(encoded.length) === true ? 'TOO_MANY_REQUESTS' : 'admit'
+      return isLimited && memoryMonitor?.shouldReject(encoded.length) === true
+        ? 'TOO_MANY_REQUESTS'
+        : 'admit'
     }
     const isShortOfSpace = space?.checkRejectsGrowth() === true
     const verdict = admissionVerdict(operation, encoded, {
-      isShortOfMemory: isShortOfMemory?.(encoded.length) === true,
+      isShortOfMemory: memoryMonitor?.shouldReject(encoded.length) === true,
       isShortOfSpace,
     })
     if (verdict === 'TOO_MANY_REQUESTS') {
@@ -281,7 +283,7 @@ export class ProposalAdmission {
   proposeV2(operation: V2Operation, done: ProposalDone, client?: WaitingCaller): void {
     const isGrowing = GROWING_V2.has(operation.Method) && operation.Path.startsWith(KEYS_NAMESPACE)
     const exceedsMemory =
-      isGrowing && this.#options.isShortOfMemory?.(operation.Val.length) === true
+      isGrowing && this.#options.memoryMonitor?.shouldReject(operation.Val.length) === true
     let rejection = exceedsMemory ? 'TOO_MANY_REQUESTS' : this.#rejectionCode()
     if (isGrowing && this.#options.space?.checkRejectsGrowth()) rejection ??= 'NO_SPACE'
     if (rejection !== undefined) {

@@ -31,7 +31,7 @@ interface Waiter {
 export interface CompactorOptions
   extends Pick<
     MemberOptions,
-    'clock' | 'log' | 'memoryBudget' | 'memoryUsedShare' | 'observer' | 'scheduler' | 'settings'
+    'clock' | 'log' | 'memoryMonitor' | 'observer' | 'scheduler' | 'settings'
   > {
   readonly current: Pick<CurrentState, 'state'>
   readonly events: Pick<LogMessages, 'compacted'>
@@ -131,11 +131,11 @@ export class Compactor {
 
   /** Whether the member rejects writes, or soon will, until a compaction has freed rows. */
   get #isUrgent(): boolean {
-    const { current, memoryBudget, memoryUsedShare, settings, space, tenantMetrics } = this.#options
+    const { current, memoryMonitor, settings, space, tenantMetrics } = this.#options
     return (
       space?.isLow === true ||
-      memoryBudget?.isShortOfMemory === true ||
-      (memoryUsedShare?.() ?? 0) > URGENT_SHARE ||
+      memoryMonitor?.isShortOfMemory === true ||
+      (memoryMonitor?.usedShare ?? 0) > URGENT_SHARE ||
       current.state.alarms.isActive('NOSPACE') ||
       quotaUsedBytes(current.state, settings) > settings.quotaBytes * URGENT_SHARE ||
       tenantMetrics().some(isHistoryNearlyFull)

@@ -1,3 +1,5 @@
+import type { MemoryMonitor } from '../../ports/memory.js'
+
 /** History is compacted above this fraction of the memory use at which writes are rejected. */
 const START_SHARE = 0.85
 /**
@@ -10,15 +12,8 @@ const RISE_SHARE = 0.03
 /** While writes are rejected, a compaction gets this long to lower the memory use, ms. */
 const SETTLE_MS = 2000
 
-/** The memory use of the whole process, including garbage, clients and an embedding host. */
-export interface MemoryUsage {
-  /** The memory use as a fraction of the memory use at which writes are rejected. */
-  readonly usedShare: number
-  /** Whether the member rejects writes that add data. */
-  readonly isShortOfMemory: boolean
-  /** The size of the process. Called only while `usedShare` is high. */
-  usedBytes(): number
-}
+/** The part of the memory monitor that decides about compactions. */
+export type MemoryUsage = Pick<MemoryMonitor, 'isShortOfMemory' | 'usedBytes' | 'usedShare'>
 
 /**
  * Decides when the memory use calls for a compaction. A high memory use alone does not: the key

@@ -55,7 +55,7 @@ export async function composeMember<Network extends PeerNetwork>(
       }
     }
     // The v2 store needs about as much memory as its JSON, and reading the WAL has left garbage.
-    if (snapshot !== undefined) ports.collectBeforeAllocating?.(snapshot.data.length)
+    if (snapshot !== undefined) ports.memoryMonitor?.beforeAllocating(snapshot.data.length)
     return restoreState({
       engine,
       clusterId: start.clusterId,

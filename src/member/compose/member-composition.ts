@@ -55,8 +55,6 @@ export interface MemberPorts<Network extends PeerNetwork> extends SharedPorts {
   readonly createNetwork: (events: PeerEvents) => Network
   /** Stages snapshots from members that run etcd; without it they are rejected. */
   readonly stageDatabase?: StageDatabase
-  /** Called before this many bytes are allocated for a snapshot, and with 0 once it is saved. */
-  readonly collectBeforeAllocating?: ((bytes: number) => void) | undefined
   /** The member failed, or was removed from its cluster. */
   readonly onEnd: (reason: 'failed' | 'removed', message: string, cause: unknown) => void
   /** Lets the caller wrap the Raft node and the WAL, as the simulator does. */

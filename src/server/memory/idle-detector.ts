@@ -37,8 +37,8 @@ export class IdleDetector {
   /** Whether the last sample saw load. Only this class writes it. */
   isWorking = false
 
-  /** Takes a sample. Returns `pause` or `rest` (idle) if that state has just begun. */
-  sample({ usedMs, entryCount, entryBytes, sinceMs }: Activity): 'pause' | 'rest' | undefined {
+  /** Takes a sample. Returns `pause` or `idle` if that state has just begun. */
+  sample({ usedMs, entryCount, entryBytes, sinceMs }: Activity): 'pause' | 'idle' | undefined {
     const seconds = sinceMs / 1000
     this.isWorking =
       usedMs > sinceMs * IDLE_CPU_SHARE ||
@@ -55,6 +55,6 @@ export class IdleDetector {
     if (this.#idleSamples < IDLE_SAMPLES) return undefined
     this.#hasWorked = false
     this.#idleSamples = 0
-    return 'rest'
+    return 'idle'
   }
 }

@@ -65,8 +65,9 @@ export function budgetBytes(limitBytes: number | undefined): number {
   return Math.max(BUDGET_BYTES_MIN, Math.floor(Math.min(availableBytes * BUDGET_SHARE, heapBytes)))
 }
 
-/** The memory use above which writes that add data are rejected. */
-export function pressureBytes(limitBytes: number): number {
+/** The memory use above which the member is short of memory. Infinite for an infinite limit. */
+export function shortageBytes(limitBytes: number): number {
+  if (!Number.isFinite(limitBytes)) return limitBytes
   const headroomBytesMin = Math.min(HEADROOM_BYTES_MIN, limitBytes * HEADROOM_SHARE_MAX)
   return limitBytes - Math.max(headroomBytesMin, limitBytes * HEADROOM_SHARE)
 }

@@ -1,74 +1,57 @@
+import type { Log } from '../../ports/log.js'
 import { warnOfRejections } from '../memory/budget-metrics.js'
-import { HeadroomCollector } from '../memory/headroom-collector.js'
-import { MemoryGuard } from '../memory/memory-guard.js'
 import { cacheSizes, IDLE_PROCESS_BYTES, memoryLimit } from '../memory/memory-limit.js'
+import type { ShortageListener } from '../memory/process-memory-monitor.js'
+import { startMemoryMonitor } from '../memory/start-monitor.js'
 import type { StartupContext } from '../startup/phases.js'
 import type { ServerParts } from './server-parts.js'
 
-/** Interval at which memory use is sampled, ms. */
-const MEMORY_SAMPLE_MS = 250
-/** Interval at which the headroom is checked near the limit, ms. */
-const HEADROOM_CHECK_MS = 25
-/** Interval at which the container's limit is read, because it can change in place, ms. */
-const LIMIT_CHECK_MS = 1000
+const HEAP_HINT = 'delete and compact keys, or raise --max-old-space-size in NODE_OPTIONS'
 
-/** Starts to sample memory use, and returns the member's settings for the memory limit. */
-export function watchMemory(
-  server: ServerParts,
-): Pick<
-  StartupContext,
-  'memory' | 'isShortOfMemory' | 'memoryUsedShare' | 'collectBeforeAllocating'
-> {
-  const budget = server.memoryBudget
+/** Starts the main thread's memory monitor, and returns it with the cache sizes for the limit. */
+export function watchMemory(server: ServerParts): Pick<StartupContext, 'memory' | 'memoryMonitor'> {
+  const { memoryBudget: budget, log, timers, isAlone } = server
   // Startup can fail before a later phase stops the timers.
-  server.closers.add('memory checks', () => server.timers.close())
-  warnOfRejections(budget, server.log, server.timers)
-  const { memoryLimitBytes } = server.config
-  if (memoryLimitBytes > 0 && memoryLimitBytes < IDLE_PROCESS_BYTES) {
-    server.log.warn('--memory-limit is too low for an empty member; writes will be rejected', {
-      'limit-bytes': memoryLimitBytes,
+  server.closers.add('memory checks', () => timers.close())
+  warnOfRejections(budget, log, timers)
+  const configuredBytes = server.config.memoryLimitBytes
+  if (configuredBytes > 0 && configuredBytes < IDLE_PROCESS_BYTES) {
+    log.warn('--memory-limit is too low for an empty member; writes will be rejected', {
+      'limit-bytes': configuredBytes,
       hint: 'a number without a unit means bytes: write 512MiB, not 512',
     })
   }
-  let limitBytes = memoryLimit(memoryLimitBytes)
-  const guard = new MemoryGuard(limitBytes, server.log)
-  const collector = new HeadroomCollector(guard)
-  server.memory = guard
-  budget.onGarbage = (bytes) => {
-    guard.recordTraffic(bytes)
-    budget.setShortOfMemory(guard.isShortOfMemory)
-  }
-  server.timers.every(LIMIT_CHECK_MS, () => {
-    const previousBytes = limitBytes
-    limitBytes = memoryLimit(memoryLimitBytes)
-    if (limitBytes === previousBytes) return
-    guard.setLimit(limitBytes)
-    server.log.info('the memory limit has changed', {
-      'previous-limit-bytes': previousBytes ?? 'none',
-      'limit-bytes': limitBytes ?? 'none',
-    })
+  server.memory = startMemoryMonitor({
+    configuredBytes,
+    budget,
+    timers,
+    isAlone,
+    onShortage: (shortage) => {
+      // The budget shares the state with the client threads.
+      budget.setShortOfMemory(shortage.isShortOfMemory)
+      logShortage(log, shortage)
+    },
+    onLimitChange: (previous, current) =>
+      log.info('the memory limit has changed', {
+        'previous-limit-bytes': previous ?? 'none',
+        'limit-bytes': current ?? 'none',
+      }),
   })
-  // A host's heap can take too long to collect.
-  if (server.isAlone) budget.beforeParsing = (bytes) => collector.collectBeforeParsing(bytes)
-  let isChecking = false
-  const checkHeadroom = (): void => {
-    isChecking = limitBytes !== undefined && guard.isMemoryUseHigh
-    if (!isChecking) return
-    collector.protectHeadroom()
-    server.timers.later(HEADROOM_CHECK_MS, checkHeadroom)
+  return { memory: cacheSizes(memoryLimit(configuredBytes)), memoryMonitor: server.memory }
+}
+
+function logShortage(
+  log: Log,
+  { isShortOfMemory, isHeapFull, use }: Parameters<ShortageListener>[0],
+): void {
+  const isLimited = Number.isFinite(use.limitBytes)
+  const fields = {
+    ...(isLimited && { 'used-bytes': use.usedBytes, 'limit-bytes': use.limitBytes }),
+    'heap-bytes': use.heapBytes,
+    'heap-limit-bytes': use.heapBytesMax,
+    ...(isHeapFull && { hint: HEAP_HINT }),
   }
-  server.timers.every(MEMORY_SAMPLE_MS, () => {
-    guard.sample()
-    budget.setShortOfMemory(guard.isShortOfMemory)
-    // An embedded member would pause its host for each of the host's own allocations.
-    if (server.isAlone && !isChecking) checkHeadroom()
-  })
-  return {
-    memory: cacheSizes(limitBytes),
-    isShortOfMemory: (bytes) => guard.shouldReject(bytes),
-    memoryUsedShare: () => guard.usedShare,
-    ...(limitBytes !== undefined && {
-      collectBeforeAllocating: (bytes) => collector.collectBeforeAllocating(bytes),
-    }),
-  }
+  if (isShortOfMemory)
+    log.warn('the member is short of memory; rejecting writes that add data', fields)
+  else log.info('memory use has dropped; accepting all requests again', fields)
 }

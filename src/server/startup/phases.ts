@@ -29,6 +29,7 @@ import { connectTls } from '../../platform/tls/connect-tls.js'
 import type { Clock, Entropy } from '../../ports/clock.js'
 import type { KeyValueEngine } from '../../ports/key-value-engine.js'
 import type { Log } from '../../ports/log.js'
+import type { MemoryMonitor } from '../../ports/memory.js'
 import type { PeerEvents } from '../../ports/peer-network.js'
 import type { RequestTracer } from '../../ports/tracing.js'
 import type { SnapshotFiles } from '../../store/snapshot/snapshot-files.js'
@@ -85,9 +86,7 @@ export interface StartupContext {
   /** Reduced cache sizes for a small memory limit; undefined means the defaults. */
   readonly memory: CacheSizes | undefined
   readonly memoryBudget: MemoryBudget
-  readonly isShortOfMemory: (bytes: number) => boolean
-  readonly memoryUsedShare: () => number
-  readonly collectBeforeAllocating?: (bytes: number) => void
+  readonly memoryMonitor: MemoryMonitor
   /** Publishes this member's bootstrap status on its peer port, for the other initial members. */
   readonly publishBootstrapStatus: (status: string) => void
   /** Members that have sent Raft requests to the peer port so far. */
@@ -290,9 +289,7 @@ export async function restoreMember(
       settings: memberSettingsOf(config, context.memory),
       ports: {
         memoryBudget: context.memoryBudget,
-        isShortOfMemory: context.isShortOfMemory,
-        memoryUsedShare: context.memoryUsedShare,
-        collectBeforeAllocating: context.collectBeforeAllocating,
+        memoryMonitor: context.memoryMonitor,
         engines,
         snapshotFiles: context.snapshots,
         space: context.space,

@@ -1,5 +1,6 @@
 // Goal: a member that lacks memory or disk space rejects only requests that add data, and keeps one
 // range deletion in flight. Method: a table for the policy, and in-memory members for the queue.
+
 import { expect, test, vi } from 'vitest'
 import { MemoryBudget } from '../../../src/base/scheduling/memory-budget.js'
 import { ANONYMOUS } from '../../../src/core/auth/authorize.js'
@@ -9,6 +10,7 @@ import type { Operation } from '../../../src/wire/raft-envelope.js'
 import * as rpc from '../../../src/wire/rpc.js'
 import { PlayedCall } from '../../api/v3/played-call.js'
 import { MemberGroup, wordOf } from '../member-group.js'
+import { withMemory } from '../memory-monitor.js'
 
 const range = (key: string, end = '') => ({ key: Buffer.from(key), rangeEnd: Buffer.from(end) })
 const del = (key: string, end?: string) =>
@@ -51,7 +53,7 @@ async function startFull() {
   let isShort = false
   const memoryBudget = new MemoryBudget(1024 ** 2)
   const group = await MemberGroup.start(3, {
-    ports: { isShortOfMemory: () => isShort, memoryBudget },
+    ports: { ...withMemory({ shouldReject: () => isShort }), memoryBudget },
   })
   await group.propose(0, ...txn(...[...'abcdef'].map(put)))
   isShort = true

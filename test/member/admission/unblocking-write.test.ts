@@ -1,8 +1,10 @@
 // Goal: a member that is short of memory admits exactly one small write after a large deletion, so
 // that a compaction can free the tombstones. Method: an in-memory member with long keys.
+
 import { expect, test } from 'vitest'
 import * as rpc from '../../../src/wire/rpc.js'
 import { MemberGroup } from '../member-group.js'
+import { withMemory } from '../memory-monitor.js'
 
 const BUSY = 'TOO_MANY_REQUESTS'
 
@@ -12,7 +14,7 @@ test.each([
   [40, 1, [BUSY, BUSY, BUSY]],
 ])('after a deletion of %d keys, puts of %d bytes end as %j', async (count, bytes, expected) => {
   let isShort = false
-  const group = await MemberGroup.start(1, { ports: { isShortOfMemory: () => isShort } })
+  const group = await MemberGroup.start(1, { ports: withMemory({ shouldReject: () => isShort }) })
   const put = (key: string) =>
     group.propose(0, 'put', rpc.PutRequest.encode({ key: Buffer.from(key) }))
   for (let at = 0; at < count; at++) await put(`k${at}`.padEnd(3000))
@@ -26,7 +28,7 @@ test.each([
 
 test('an admitted write that also deletes a range is not in flight with another deletion', async () => {
   let isShort = false
-  const group = await MemberGroup.start(1, { ports: { isShortOfMemory: () => isShort } })
+  const group = await MemberGroup.start(1, { ports: withMemory({ shouldReject: () => isShort }) })
   for (let at = 0; at < 50; at++) await group.put(0, `k${at}`.padEnd(3000))
   isShort = true
   const all = { key: Buffer.from('k'), rangeEnd: Buffer.from('l') }

@@ -1,5 +1,6 @@
 // Goal: a member's parts work together for saving, sending and installing snapshots, purging files,
 // and watches. Method: in-memory members with a fake clock.
+
 import { expect, test, vi } from 'vitest'
 import { V2Store } from '../../../src/core/v2store/store.js'
 import type { MembershipOutcome } from '../../../src/member/cluster/membership-service.js'
@@ -8,6 +9,7 @@ import { Message, Snapshot } from '../../../src/wire/raftpb.js'
 import { diskError } from '../../store/wal/memory-disk.js'
 import { type SystemErrorName, systemError } from '../../support/system-errors.js'
 import { linesOf, MemberGroup, observedOf, restart } from '../member-group.js'
+import { withMemory } from '../memory-monitor.js'
 import { TestClient } from '../watch/test-client.js'
 
 const revisionsOf = (client: TestClient) =>
@@ -159,7 +161,7 @@ test('Raft messages are logged under their logger name, and debug lines only if 
 test('a start frees memory before it loads the v2 snapshot, and does not retain the JSON', async () => {
   const rooms: number[] = []
   const group = await MemberGroup.start(1, {
-    ports: { collectBeforeAllocating: (bytes) => rooms.push(bytes) },
+    ports: withMemory({ beforeAllocating: (bytes) => rooms.push(bytes) }),
   })
   const data = group.host(0).member.state.v2.saveNoCopy()
   group.host(0).member.snapshotNow()

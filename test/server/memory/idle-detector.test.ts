@@ -7,7 +7,7 @@ const SECOND = 1000
 const idle = (seconds: number): number[] => Array.from({ length: seconds }, () => 30)
 
 /** The samples at which an idle period or a pause begins, given the CPU time in ms before each. */
-function begunIn(begun: 'pause' | 'rest', usedMs: readonly number[]): number[] {
+function begunIn(begun: 'pause' | 'idle', usedMs: readonly number[]): number[] {
   const rest = new IdleDetector()
   return usedMs.flatMap((used, at) =>
     rest.sample({ usedMs: used, entryCount: 0, entryBytes: 0, sinceMs: SECOND }) === begun
@@ -15,18 +15,18 @@ function begunIn(begun: 'pause' | 'rest', usedMs: readonly number[]): number[] {
       : [],
   )
 }
-const restsIn = (usedMs: readonly number[]): number[] => begunIn('rest', usedMs)
+const idleIn = (usedMs: readonly number[]): number[] => begunIn('idle', usedMs)
 
 test('the first idle period is reported after startup', () => {
-  expect(restsIn(idle(30))).toEqual([7])
+  expect(idleIn(idle(30))).toEqual([7])
 })
 
 test('each load is followed by one idle report', () => {
-  expect(restsIn([900, ...idle(20), 800, 700, ...idle(20)])).toEqual([8, 30])
+  expect(idleIn([900, ...idle(20), 800, 700, ...idle(20)])).toEqual([8, 30])
 })
 
 test('a short client pause is not an idle period', () => {
-  expect(restsIn([900, ...idle(7), 900, ...idle(7), 900])).toEqual([])
+  expect(idleIn([900, ...idle(7), 900, ...idle(7), 900])).toEqual([])
 })
 
 test('a pause is reported before each idle period, and once if the client resumes', () => {
@@ -40,7 +40,7 @@ test('a late sample accounts for the elapsed time', () => {
   const looks = idle(8).map(() =>
     rest.sample({ usedMs: 200, entryCount: 500, entryBytes: 0, sinceMs: 10 * SECOND }),
   )
-  expect(looks.indexOf('rest')).toBe(7)
+  expect(looks.indexOf('idle')).toBe(7)
 })
 
 test('many entries count as load, even with little CPU time', () => {
@@ -49,7 +49,7 @@ test('many entries count as load, even with little CPU time', () => {
   const looks = entryCounts.map((entryCount) =>
     rest.sample({ usedMs: 30, entryCount, entryBytes: 0, sinceMs: SECOND }),
   )
-  expect(looks.flatMap((begun, at) => (begun === 'rest' ? [at] : []))).toEqual([7, 37])
+  expect(looks.flatMap((begun, at) => (begun === 'idle' ? [at] : []))).toEqual([7, 37])
 })
 
 test('isWorking follows the last sample, and is false initially', () => {

@@ -1,10 +1,9 @@
 // Goal: a lightly loaded member pauses to release memory only near its limit. Method: samples on a
-// fake clock, with a real memory guard, and a spy on the collector.
+// fake clock, with a real memory monitor, and a spy on the collector.
 import { expect, test, vi } from 'vitest'
 import { collectGarbage } from '../../../src/runtime/garbage-collection.js'
 import { releaseMemoryWhenIdle } from '../../../src/server/memory/idle-release.js'
-import { MemoryGuard } from '../../../src/server/memory/memory-guard.js'
-import { MemoryLog } from '../../api/v2/memory-log.js'
+import { ProcessMemoryMonitor } from '../../../src/server/memory/process-memory-monitor.js'
 
 vi.mock('../../../src/runtime/garbage-collection.js')
 
@@ -13,7 +12,7 @@ test.each([
   ['far below its limit', 2 ** 40, false],
   ['at its limit', 2 ** 20, true],
 ])('a member with 20 writes per second %s', (_title, limitBytes, isReleased) => {
-  const memory = new MemoryGuard(limitBytes, new MemoryLog())
+  const memory = new ProcessMemoryMonitor(limitBytes)
   memory.sample()
   vi.mocked(collectGarbage).mockClear()
   const member = { appliedBytes: 0, appliedIndex: 0, dropCaches: vi.fn() }

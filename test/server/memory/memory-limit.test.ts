@@ -4,8 +4,8 @@ import { expect, test } from 'vitest'
 import {
   cacheSizes,
   memoryLimit,
-  pressureBytes,
   raftLogBytesMax,
+  shortageBytes,
 } from '../../../src/server/memory/memory-limit.js'
 
 const MIB = 1024 ** 2
@@ -42,5 +42,5 @@ test.each([
   [160, 24],
   [1000, 150],
 ])('a limit of %d MiB keeps %d MiB free of data', (limit, headroom) => {
-  expect(limit - pressureBytes(limit * MIB) / MIB).toBeCloseTo(headroom)
+  expect(limit - shortageBytes(limit * MIB) / MIB).toBeCloseTo(headroom)
 })

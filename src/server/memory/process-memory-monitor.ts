@@ -1,0 +1,170 @@
+import { anonymousBytes } from '../../platform/process/memory-use.js'
+import type { MemoryMonitor } from '../../ports/memory.js'
+import { collectGarbage } from '../../runtime/garbage-collection.js'
+import { oldGenerationBytes, oldGenerationBytesMax } from '../../runtime/old-generation.js'
+import { isRuntimeTuningEnabled } from '../../runtime/tuning.js'
+import { ENOUGH_BYTES, TINY_BYTES } from './memory-limit.js'
+import {
+  collectionFor,
+  isHeapFull,
+  isProcessFull,
+  isTooLarge,
+  isUseHigh,
+  type MemoryUse,
+  type Occasion,
+  usedShareOf,
+} from './memory-policy.js'
+
+/** Memory is sampled immediately after traffic of this fraction of the limit. */
+const SAMPLE_TRAFFIC_SHARE = 1 / 128
+/** Minimum number of samples between two major collections, which pause the member. */
+const SAMPLES_BETWEEN_MAJOR = 40
+/** A request body above this fraction of the limit may not fit into the headroom once parsed. */
+const LARGE_BODY_SHARE = 1 / 64
+/** Parsing a body allocates this multiple of its size: as a string, encoded and decoded. */
+const PARSED_BODY_FACTOR = 4
+
+/** Called when a shortage of memory begins or ends. */
+export type ShortageListener = (
+  shortage: Readonly<{ isShortOfMemory: boolean; isHeapFull: boolean; use: MemoryUse }>,
+) => void
+
+/**
+ * Measures the process and this thread's heap, and follows the memory policy. No other class forces
+ * a garbage collection to free memory.
+ */
+export class ProcessMemoryMonitor implements MemoryMonitor {
+  readonly #onShortage: ShortageListener | undefined
+  readonly #heapBytesMax = oldGenerationBytesMax()
+  #limitBytes: number
+  #sampled: MemoryUse
+  #isShortOfMemory = false
+  #isHeapFull = false
+  #trafficBytes = 0
+  #samplesSinceMajor = SAMPLES_BETWEEN_MAJOR
+  #lowestBytes = 0
+
+  /** Without a limit, only the heap is limited. */
+  constructor(limitBytes: number | undefined, onShortage?: ShortageListener) {
+    this.#onShortage = onShortage
+    this.#limitBytes = limitBytes ?? Number.POSITIVE_INFINITY
+    this.#sampled = { ...this.#measure(), usedBytes: 0, heapBytes: 0 }
+  }
+
+  /** Sets the limit for the next sample. */
+  setLimit(limitBytes: number | undefined): void {
+    this.#limitBytes = limitBytes ?? Number.POSITIVE_INFINITY
+  }
+
+  /** Whether the limit is too small to trade memory for fewer garbage collections. */
+  get isSmall(): boolean {
+    return this.#limitBytes < ENOUGH_BYTES
+  }
+
+  /** Whether the limit is so small that V8 must save memory at the cost of CPU time. */
+  get isTiny(): boolean {
+    return this.#limitBytes < TINY_BYTES
+  }
+
+  /** Whether the member is short of memory, or soon may be. */
+  get isMemoryUseHigh(): boolean {
+    return this.#isShortOfMemory || isUseHigh(this.#sampled)
+  }
+
+  get isShortOfMemory(): boolean {
+    return this.#isShortOfMemory
+  }
+
+  get usedShare(): number {
+    return usedShareOf(this.#sampled)
+  }
+
+  usedBytes(): number {
+    return anonymousBytes()
+  }
+
+  shouldReject(bytes: number): boolean {
+    this.recordTraffic(bytes)
+    return this.#isShortOfMemory || isTooLarge(this.#sampled, bytes)
+  }
+
+  beforeAllocating(bytes: number): void {
+    // The allocation soon becomes garbage that only a major collection frees.
+    this.#samplesSinceMajor = SAMPLES_BETWEEN_MAJOR
+    this.#collect({ kind: 'allocation', bytes })
+  }
+
+  /** Call this before a request body is parsed: no sample can interrupt the parser. */
+  beforeParsing(bytes: number): void {
+    // Larger limits have enough headroom.
+    if (this.isTiny && bytes > this.#limitBytes * LARGE_BODY_SHARE)
+      this.beforeAllocating(bytes * PARSED_BODY_FACTOR)
+  }
+
+  /** Records bytes received or sent. Enough traffic triggers a sample. */
+  recordTraffic(bytes: number): void {
+    this.#trafficBytes += bytes
+    const limitBytes = Number.isFinite(this.#limitBytes) ? this.#limitBytes : this.#heapBytesMax
+    if (this.#trafficBytes > limitBytes * SAMPLE_TRAFFIC_SHARE) this.sample()
+  }
+
+  /** Measures the memory use, and decides whether the member is short of memory. */
+  sample(): void {
+    this.#trafficBytes = 0
+    const isMajorDue = ++this.#samplesSinceMajor >= SAMPLES_BETWEEN_MAJOR
+    const { before, use, isMajor } = this.#collect({
+      kind: 'sample',
+      isMajorDue,
+      isHeapFull: this.#isHeapFull,
+    })
+    if (isMajor) this.#samplesSinceMajor = 0
+    this.#sampled = use
+    // A collection must reach the lower threshold, or the next sample would force another.
+    this.#isHeapFull = isHeapFull(use, this.#isHeapFull || isHeapFull(before, false))
+    const isShortOfMemory = this.#isHeapFull || isProcessFull(use, this.#isShortOfMemory)
+    if (isShortOfMemory === this.#isShortOfMemory) return
+    this.#isShortOfMemory = isShortOfMemory
+    this.#onShortage?.({ isShortOfMemory, isHeapFull: this.#isHeapFull, use })
+  }
+
+  /**
+   * Collects garbage before it fills the headroom. Call this often while memory use is high:
+   * deletions and compactions create garbage without traffic, and faster than samples are taken.
+   */
+  protectHeadroom(): void {
+    const { use, isMajor } = this.#collect({ kind: 'headroom', lowestBytes: this.#lowestBytes })
+    this.#lowestBytes = isMajor ? use.usedBytes : Math.min(this.#lowestBytes, use.usedBytes)
+  }
+
+  /** Releases memory to the system after a load has ended. */
+  collectAfterLoad(kind: 'pause' | 'idle'): void {
+    this.#collect({ kind })
+  }
+
+  #collect(occasion: Occasion): Readonly<{ before: MemoryUse; use: MemoryUse; isMajor: boolean }> {
+    const before = this.#measure()
+    let use = before
+    let isMajor = false
+    for (const stage of ['young', 'whole'] as const) {
+      const collection = collectionFor(occasion, stage, use)
+      if (collection === undefined) continue
+      collectGarbage(collection)
+      isMajor = collection === 'major'
+      // Background threads free the buffers, and the next collection waits for them.
+      if (isMajor) collectGarbage('minor')
+      use = this.#measure()
+    }
+    return { before, use, isMajor }
+  }
+
+  #measure(): MemoryUse {
+    const limitBytes = this.#limitBytes
+    return {
+      limitBytes,
+      usedBytes: Number.isFinite(limitBytes) ? anonymousBytes() : 0,
+      heapBytes: oldGenerationBytes(),
+      heapBytesMax: this.#heapBytesMax,
+      canForceCollections: isRuntimeTuningEnabled(),
+    }
+  }
+}
