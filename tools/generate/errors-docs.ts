@@ -23,7 +23,7 @@ const NOT_IN_ETCD: Readonly<Partial<Record<ErrorCode, string>>> = {
   SNAPSHOT_NEEDS_ROOT:
     'Only v2 authentication is enabled, and the caller of [`snapshot save`](../operate/backup-restore.md#save-a-snapshot) is not a v2 user with the root role.',
   TOO_MANY_COMPARED_KEYS:
-    'The range comparisons of a write transaction cover [too many keys](limits.md#requests). Nothing was changed.',
+    'The range comparisons of a write transaction cover [too many keys](limits.md#request-and-storage-limits). Nothing was changed.',
   TENANT_LIMIT:
     'A [tenant](../operate/tenants.md) has reached a limit. The actual message names both: `etcdserver: tenant NAME has reached its limit of …`.',
   DISK_FULL:
