@@ -76,7 +76,15 @@ function keyRows(client, sizes) {
   return [
     ['Put, Txn, LeaseGrant: fill', () => fillKeys(client, sizes)],
     ['Watch: create', () => onWatches(times(sizes.watches, (at) => field(1, field(1, keyOf(at)))))],
-    ['Watch: 8,000 progress requests', () => client.exchange(watches, times(8000, () => field(3, '')), 1)],
+    [
+      'Watch: 8,000 progress requests',
+      () =>
+        client.exchange(
+          watches,
+          times(8000, () => field(3, '')),
+          1,
+        ),
+    ],
     ['Range: all keys', call('KV/Range', all), 4],
     ['Range: sorted by value', call('KV/Range', all, number(5, 1), number(6, 4)), 2],
     ['Range: a page', call('KV/Range', all, number(3, 1000)), 2000],

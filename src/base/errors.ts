@@ -147,7 +147,6 @@ export const errors = {
    * status is not INTERNAL, after which npm's `etcd3` repeats any request.
    */
   RESPONSE_LOST: permanent('etcdserver: the request was applied, but its response was lost', 15),
-  /** The backend, the disk or a peer failed in a way for which etcd has no message. */
   /** Not an etcd error. A snapshot of etcd has no v2 data. */
   SNAPSHOT_NEEDS_ROOT: permanent(
     'etcdserver: permission denied: a snapshot contains the v2 data, which v2 authentication ' +
@@ -155,6 +154,7 @@ export const errors = {
       'v3 authentication',
     7,
   ),
+  /** The backend, the disk or a peer failed in a way for which etcd has no message. */
   INTERNAL: permanent('etcdserver: internal error', 13),
 } as const satisfies Record<string, ErrorDefinition>
 
