@@ -118,7 +118,7 @@ function examinationOf(report: ClusterReport): Examination {
       ...(silent === ''
         ? []
         : [
-            `Version, lag and space of ${silent}: etcd and older versions do not report them to the console.`,
+            `Version, lag and space of ${silent}: etcd does not report them to the console, nor does a member that requires client certificates but no peer certificates.`,
           ]),
       'Client URLs, data consistency, and space by prefix: only “etcdctl doctor” checks them.',
     ],

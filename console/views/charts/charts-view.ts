@@ -84,7 +84,8 @@ function missingText(members: readonly ChartedMember[]): string {
   const [down, without] = [named('down'), named('not-offered')]
   return [
     down && `No response from ${down}. Lines end at the last known sample.`,
-    without && `No history for ${without}: etcd and older versions do not record one.`,
+    without &&
+      `No history for ${without}: etcd records none, and a member that requires client certificates but no peer certificates withholds it.`,
   ]
     .filter((text) => text !== '')
     .join(' ')
