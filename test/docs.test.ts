@@ -149,6 +149,9 @@ const anchorOf = (heading: string): string =>
 const anchorsOf = (text: string): string[] =>
   [...text.matchAll(/^#+ (.+)$/gm)].map((match) => anchorOf(match[1] ?? ''))
 
+/** An upgrade step has to name them. */
+const REMOVED_METRICS = ['etcd_server_v2_unprotected']
+
 test('the main documents exist', () => {
   expect(documents.map(({ name }) => name)).toEqual(
     expect.arrayContaining([
@@ -206,7 +209,8 @@ describe.each(documents.map(({ name, text }) => [name, text] as const))('%s', (n
     const metrics = [...text.matchAll(/`((?:etcd|grpc_server|os_fd)_[a-z0-9_]+)`/g)].map(
       (match) => match[1] ?? '',
     )
-    expect(metrics.filter((metric) => !(metric in FAMILIES))).toEqual([])
+    const removed = name === 'CHANGELOG.md' ? REMOVED_METRICS : []
+    expect(metrics.filter((one) => !(one in FAMILIES || removed.includes(one)))).toEqual([])
     const manifest = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8')) as {
       readonly scripts: Readonly<Record<string, string>>
     }

@@ -5,7 +5,7 @@
 export interface MemoryMonitor {
   /** Whether the member rejects all writes that add data. */
   readonly isShortOfMemory: boolean
-  /** The use at the last sample, as a fraction of the use at which the member is short of memory. */
+  /** The use at the last sample, as a fraction of the use at which memory is short. */
   readonly usedShare: number
   /** Measures the size of the process. */
   usedBytes(): number

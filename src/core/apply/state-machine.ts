@@ -85,7 +85,8 @@ export class StateMachine {
    * response, whose key-values are then not read. It affects neither the state nor any error.
    *
    * A large request is applied in slices. If more remain, the result is undefined: call it again
-   * with the same request, before any other. Only the last slice changes the revision and the backend.
+   * with the same request, before any other. Only the last slice changes the revision and the
+   * backend.
    */
   apply(entry: V3Request, nowMs: number, isAwaited = true): Applied | undefined {
     const { store } = this.#parts

@@ -47,7 +47,7 @@ export class KeyRanges {
   }
 }
 
-/** Whether each key of the range is in one of the sets. For an empty range, whether its start is. */
+/** Whether each key of the range is in one of the sets. An empty range counts as its start. */
 export function coverTogether(sets: readonly KeyRanges[], { start, end }: KeyRange): boolean {
   let from = start
   for (;;) {

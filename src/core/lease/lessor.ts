@@ -217,7 +217,7 @@ export class Lessor {
     return this.#leases.get(id)?.keys() ?? []
   }
 
-  /** The same keys in ascending order, in chunks of some thousands. They may be detached meanwhile. */
+  /** The same keys in ascending order, in chunks. They may be detached meanwhile. */
   sortedKeysOf(id: LeaseId): Iterable<readonly string[]> {
     return this.#leases.get(id)?.sortedKeyChunks() ?? []
   }

@@ -254,8 +254,8 @@ export class MvccStore implements RestoreTarget {
   }
 
   /**
-   * Begins a write transaction. Only one can be open. It may stay open across event-loop iterations:
-   * reads see the previous revision until it ends.
+   * Begins a write transaction. Only one can be open. It may stay open across event-loop
+   * iterations: reads see the previous revision until it ends.
    */
   begin(): WriteTransaction {
     invariant(this.#state.transaction === undefined, 'one write transaction at a time')

@@ -25,8 +25,8 @@ interface IdleReleaseOptions {
 }
 
 /**
- * Releases memory to the system when a load has ended while memory use is high. Otherwise, that is not
- * worth a pause of 100 ms or more, because a member with a light load counts as idle too.
+ * Releases memory to the system when a load has ended while memory use is high. Otherwise, that is
+ * not worth a pause of 100 ms or more, because a member with a light load counts as idle too.
  */
 export function releaseMemoryWhenIdle({
   member,

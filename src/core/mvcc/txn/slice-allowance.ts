@@ -5,7 +5,7 @@ import type { ReadAllowance } from '../range/range-query.js'
 const SLICE_KEYS_MAX = 4096
 const SLICE_BYTES_MAX = 4 * 1024 * 1024
 
-/** The keys that the current slice of a write may still visit or change, and the bytes it may read. */
+/** The keys that the current slice of a write may still visit or change, and its bytes to read. */
 export class SliceAllowance implements ReadAllowance {
   keys = 0
   bytes = 0

@@ -75,7 +75,7 @@ export function applyPut(
   return { kind: 'done', response, deferred: reads?.deferred, result: transaction.end() }
 }
 
-/** Applies a deletion; always succeeds. Here and below, only the last slice has a visible effect. */
+/** Applies a deletion; always succeeds. Here and below, only the last slice is visible. */
 export function* applyDeleteRange(
   store: MvccStore,
   request: DeleteRangeRequest,
