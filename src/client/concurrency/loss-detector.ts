@@ -1,12 +1,18 @@
 import { setTimeout } from '../../platform/timers.js'
+import type { KeyValue } from '../../wire/mvccpb.js'
+import { RangeRequest } from '../../wire/rpc.js'
+import { ClientError } from '../client-error.js'
 import { deadlineOf, onDeadline } from '../deadline.js'
 import { Lease } from '../lease/lease.js'
 import { checkOnRead } from '../lease/lease-life.js'
+import { METHODS } from '../methods.js'
 import { followRange } from '../watch/follow-range.js'
 import type { WaiterKey } from './waiter-queue.js'
 
 /** Delay before the key is watched, so that a briefly held lock costs no further request, ms. */
 const WATCH_DELAY_MS = 50
+/** Interval at which the key is read while its tenant has no watch left, ms. */
+const POLL_MS = 1000
 
 const DELETED_TEXT = 'the key was deleted, or its lease has ended'
 const UNWATCHED_TEXT = 'the key cannot be watched'
@@ -24,7 +30,7 @@ interface LossDetectorOptions {
 export class LossDetector {
   readonly #options: LossDetectorOptions
   readonly #lost = new AbortController()
-  readonly #timer: NodeJS.Timeout
+  #timer: NodeJS.Timeout
   readonly #detach: (() => void) | undefined
   #watching: AbortController | undefined
   #isStopped = false
@@ -56,23 +62,39 @@ export class LossDetector {
 
   #watch(): void {
     const { waiterKey, timeoutMs } = this.#options
-    const onDeleted = (): void => this.#onKeyLost(new Error(DELETED_TEXT))
     this.#watching = new AbortController()
     followRange({
       client: waiterKey.client,
       bounds: { key: waiterKey.key, rangeEnd: new Uint8Array(0) },
       timeoutMs,
       signal: this.#watching.signal,
-      onListed: ([kv]) => {
-        if (kv?.createRevision !== waiterKey.createdAt) onDeleted()
-      },
+      onListed: (kvs) => this.#onRead(kvs),
       onEvents: (events) => {
-        if (events.some(({ type }) => type === 'DELETE')) onDeleted()
+        if (events.some(({ type }) => type === 'DELETE')) this.#onKeyLost(new Error(DELETED_TEXT))
       },
       onRetry: () => undefined,
-    }).catch((cause: Error) =>
-      this.#onKeyLost(new Error(`${UNWATCHED_TEXT}: ${cause.message}`, { cause })),
-    )
+    }).catch((cause: Error) => {
+      if (ClientError.from(cause).code === 'TENANT_LIMIT') this.#poll()
+      else this.#onKeyLost(new Error(`${UNWATCHED_TEXT}: ${cause.message}`, { cause }))
+    })
+  }
+
+  /** Reads the key once, and tries to watch it later. That attempt reports a lasting failure. */
+  #poll(): void {
+    if (this.#isStopped) return
+    const { waiterKey, timeoutMs } = this.#options
+    this.#timer = setTimeout(() => this.#watch(), POLL_MS)
+    waiterKey.client
+      .call(METHODS.range, RangeRequest.create({ key: waiterKey.key }), { timeoutMs })
+      .then(
+        ({ kvs }) => this.#onRead(kvs),
+        () => undefined,
+      )
+  }
+
+  #onRead([kv]: readonly KeyValue[]): void {
+    if (kv?.createRevision !== this.#options.waiterKey.createdAt)
+      this.#onKeyLost(new Error(DELETED_TEXT))
   }
 
   #onKeyLost(reason: Error): void {

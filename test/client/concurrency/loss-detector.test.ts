@@ -6,6 +6,8 @@ import { revision } from '../../../src/base/ids.js'
 import { METHODS } from '../../../src/client/methods.js'
 import { connect, type SimpleClient } from '../../../src/client/simple-client.js'
 import { Watch } from '../../../src/client/watch/watch.js'
+import { tenantChange, tenantRole } from '../../../src/core/auth/tenant-role.js'
+import { until } from '../../support/until.js'
 import { startTcpRelay } from '../tcp-relay.js'
 import { CALL_TIMEOUT_MS, startMember, type TestMember } from '../test-member.js'
 
@@ -98,6 +100,23 @@ test('a lock that is released at once opens no watch', async () => {
   const longer = await client.lock('longer', LASTING)
   await watched()
   expect(watchedKeys()).toEqual([String(longer.key)])
+})
+
+test('a lock of a tenant that has no watch left is held until its key is deleted', async () => {
+  const { client, watched } = await relayed()
+  const name = tenantRole('full')
+  const { grant } = tenantChange({ name: 'full', prefix: 'full/', limits: { maxWatches: 1 } }, [])
+  await direct.rpc.call(METHODS.roleAdd, { name })
+  await direct.rpc.call(METHODS.roleGrantPermission, { name, perm: grant })
+  await client.lock('full/watched', LASTING)
+  await watched()
+  const attempts = vi.spyOn(Watch.prototype, 'disableResume')
+  onTestFinished(() => attempts.mockRestore())
+  const lock = await client.lock('full/unwatched', LASTING)
+  await until(() => attempts.mock.calls.length >= 2 || lock.lost.aborted)
+  expect(lock.lost.reason).toBeUndefined()
+  await Promise.all([once(lock.lost, 'abort'), direct.delete(lock.key)])
+  expect(lock.lost.reason.message).toMatch(/deleted/)
 })
 
 test('a holder that may no longer read its key loses the lock', async () => {
