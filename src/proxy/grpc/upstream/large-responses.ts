@@ -25,6 +25,8 @@ interface Waiter {
  * them. A read that does not fit waits, in order with the other reads of its connection.
  */
 export class LargeResponses {
+  /** The reservations whose response has yet to arrive. No client can have stalled on those. */
+  readonly arriving = new Set<ResponseReservation>()
   readonly #budget: MemoryBudget
   /** By connection. */
   readonly #heldBytes = new Map<string, number>()
@@ -106,7 +108,7 @@ export class LargeResponses {
   }
 
   #checkProgress(): void {
-    if (!this.#hasProgressed) {
+    if (!this.#hasProgressed && this.arriving.size === 0) {
       for (const waiters of this.#waiting.values())
         for (const { reject } of waiters) reject(new RpcError(outOfMemory('responses')))
       this.#waiting.clear()
@@ -139,14 +141,19 @@ export class ResponseReservation {
     const { remoteAddress } = this.#call
     if (!this.isEmpty) this.#responses.reserve(remoteAddress, bytes - this.#bytes)
     else if (!this.#responses.tryReserve(remoteAddress, bytes)) return false
-    this.#bytes = bytes
+    this.#hold(bytes)
     return true
   }
 
   /** Call this after `admit` has returned false. Replaces the call's cancel listener. */
   async wait(bytes: number): Promise<void> {
     await this.#responses.wait(this.#call, bytes)
+    this.#hold(bytes)
+  }
+
+  #hold(bytes: number): void {
     this.#bytes = bytes
+    this.#responses.arriving.add(this)
   }
 
   /** Safe to call more than once. */
@@ -154,11 +161,13 @@ export class ResponseReservation {
     if (this.isEmpty) return
     const bytes = this.#bytes
     this.#bytes = 0
+    this.#responses.arriving.delete(this)
     this.#responses.release(this.#call.remoteAddress, bytes)
   }
 
   /** The response in chunks of equal size. The reservation ends with the last one. */
   chunksOf(response: Uint8Array): ChunkedResponse {
+    this.#responses.arriving.delete(this)
     let rest = response
     return {
       length: response.length,

@@ -58,3 +58,17 @@ test('reads that wait for the budget fail once no client reads', async () => {
   chunks.close()
   expect(budget.bytesOf('responses')).toBe(0)
 })
+
+test('a response that is still arriving from the member is no stalled client', async () => {
+  vi.useFakeTimers()
+  const { callOf } = setUp()
+  const [arriving, waiter] = [callOf('a'), callOf('a')]
+  expect([arriving.admit(35 * MIB), waiter.admit(35 * MIB)]).toEqual([true, false])
+  const admitted = waiter.wait(35 * MIB).then(
+    () => 'admitted',
+    () => 'rejected',
+  )
+  await vi.advanceTimersByTimeAsync(60_000)
+  arriving.chunksOf(new Uint8Array(1)).close()
+  expect(await admitted).toBe('admitted')
+})
