@@ -22,7 +22,11 @@ import { readPemForOpenssl } from '../../platform/tls/pem-files.js'
 import { selfSignedCertificate } from '../../platform/tls/self-signed.js'
 import { TlsIdentity, type TlsVersion } from '../../platform/tls/tls.js'
 import { GrpcProxy } from '../../proxy/grpc/grpc-proxy.js'
-import { grpcProxyCommand, grpcProxyProblem } from '../../proxy/grpc/grpc-proxy-settings.js'
+import {
+  grpcProxyCommand,
+  grpcProxyProblem,
+  memoryLimitOf,
+} from '../../proxy/grpc/grpc-proxy-settings.js'
 import { discoverEndpoints } from '../../proxy/tcp/srv-endpoints.js'
 import { deliverOutput, drainCalls } from '../../server/client-port/call-drain.js'
 import { callMemoryOf } from '../../server/client-port/call-memory-of.js'
@@ -179,7 +183,7 @@ async function start(values: FlagValues, log: ProcessLog): Promise<() => Promise
   const identity = await listenIdentity(values, address, log)
   if (values.isOn('insecure-skip-tls-verify'))
     log.warn('--insecure-skip-tls-verify: certificates of members are not verified; for tests only')
-  const budget = new MemoryBudget(budgetBytes(memoryLimit(values.number('memory-limit'))))
+  const budget = new MemoryBudget(budgetBytes(memoryLimit(memoryLimitOf(values) ?? 0)))
   const proxy = createProxy(values, await findEndpoints(values, log), log, budget)
   const grpc = new GrpcServer({
     methods: proxy.methods,

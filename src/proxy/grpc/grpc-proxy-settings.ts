@@ -9,7 +9,8 @@ import {
   textFlag,
   uint32Flag,
 } from '../../cli/flag.js'
-import { goQuote } from '../../cli/go-value.js'
+import { goQuote, INT64 } from '../../cli/go-value.js'
+import { parseCount } from '../../config/flags/number-spellings.js'
 
 /** `etcd grpc-proxy`. */
 export const grpcProxyCommand: Command<true> = {
@@ -54,10 +55,10 @@ export const grpcProxyCommand: Command<true> = {
         textFlag('data-dir', 'directory of generated certificates', 'default.proxy'),
         numberFlag('max-send-bytes', 'largest message to a member, bytes', 1572864),
         numberFlag('max-recv-bytes', 'largest message from a member, bytes', 2147483647),
-        numberFlag(
+        textFlag(
           'memory-limit',
-          "memory limit of the process, bytes (0: the container's limit)",
-          0,
+          "memory limit of the process, such as 512MiB (0: the container's limit)",
+          '0',
         ),
         durationFlag('grpc-keepalive-min-time', 'minimum interval between client pings', '5s'),
         durationFlag(
@@ -120,7 +121,16 @@ export function grpcProxyProblem(values: FlagValues): string | undefined {
     return `invalid advertise-client-url ${goQuote(advertised)}`
   if (values.isOn('auto-tls') && values.number('self-signed-cert-validity') === 0)
     return 'selfSignedCertValidity is invalid,it should be greater than 0'
+  const limit = goQuote(values.text('memory-limit'))
+  if (memoryLimitOf(values) === undefined)
+    return `invalid memory-limit ${limit}: write it as 512MiB or in bytes`
   return tlsProblem(values)
+}
+
+/** `--memory-limit` in bytes; undefined if it is invalid. */
+export function memoryLimitOf(values: FlagValues): number | undefined {
+  const limit = parseCount(values.text('memory-limit'), INT64, 'bytes')
+  return limit.kind === 'value' ? limit.value : undefined
 }
 
 function tlsProblem(values: FlagValues): string | undefined {

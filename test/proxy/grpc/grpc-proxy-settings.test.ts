@@ -14,7 +14,12 @@ test('the defaults are valid', () => {
   expect(problem()).toBeUndefined()
 })
 
+test('the memory limit is written as for a member', () => {
+  expect(problem('--memory-limit', '512MiB')).toBeUndefined()
+})
+
 test.each([
+  [['--memory-limit', 'much'], 'invalid memory-limit "much": write it as 512MiB or in bytes'],
   [['--resolver-prefix', 'x'], 'invalid resolver-ttl 0'],
   [['--resolver-ttl', '3'], 'invalid resolver-prefix ""'],
   [
