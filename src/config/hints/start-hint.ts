@@ -34,6 +34,10 @@ function strayWord(word: string): string {
 const HINTS: readonly (readonly [RegExp, Hint])[] = [
   [/parse "([^"]*)": first path segment in URL cannot contain colon/, withScheme],
   [/URL scheme must be http, https, unix, or unixs: (.*)$/, withScheme],
+  [
+    /(?:-cors|ETCD_CORS): URL address does not have the form "host:port": (.*)$/,
+    (url) => `add the port of the web page: ${url}:${url.startsWith('https:') ? 443 : 80}`,
+  ],
   [/URL address does not have the form "host:port": (.*)$/, (url) => `add a port: ${url}:2379`],
   [/URL must not contain a path: (https?:\/\/[^/]+)/, (url) => `write ${url}`],
   [

@@ -106,9 +106,9 @@ function pageRejection(page: PageOrigin, request: IncomingMessage, hostFlag?: st
   )
 }
 
-/** `--cors` with the value that allows an origin, if there is one. */
+/** `--cors` with the value that allows an origin. It cannot list `null` or a browser extension. */
 function corsFlag(origin = ''): string {
-  if (!/^https?:\/\/[\w.:[\]-]+$/.test(origin)) return '--cors'
+  if (!/^https?:\/\/[\w.:[\]-]+$/.test(origin)) return "--cors='*', which allows every page"
   if (/:\d+$/.test(origin)) return `--cors=${origin}`
   return `--cors=${origin}:${origin.startsWith('https:') ? 443 : 80}`
 }

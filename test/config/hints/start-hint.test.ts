@@ -18,6 +18,7 @@ test.each([
   ['--listen-client-urls=127.0.0.1:2379', 'add a scheme to the URL: http://127.0.0.1:2379'],
   ['--listen-peer-urls=localhost:2380', 'add a scheme to the URL: http://localhost:2380'],
   ['--listen-client-urls=http://127.0.0.1', 'add a port: http://127.0.0.1:2379'],
+  ['--cors=https://a.example', 'add the port of the web page: https://a.example:443'],
   ['--listen-client-urls=http://127.0.0.1:2379,', 'the list has an empty item'],
   ['--listen-client-urls=http://127.0.0.1:2379/', 'write http://127.0.0.1:2379'],
   ['--listen-peer-urls=http://etcd-0.example:2380', 'listen on an IP address of this machine'],
