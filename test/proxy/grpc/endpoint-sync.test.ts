@@ -63,6 +63,7 @@ test('calls go to the current members of the cluster', async () => {
     cluster: { endpoints: [old.url] },
     namespace: new Uint8Array(0),
     leasingPrefix: new Uint8Array(0),
+    advertiseUrl: '127.0.0.1:23790',
     resolverPrefix: '',
     syncIntervalMs: 20,
     log,

@@ -90,7 +90,7 @@ test('slow frames of one batch are spread over event-loop iterations, in order',
     },
   })
   for (let id = 1; id <= 4; id++) {
-    thread.begin(1, 0, 0, id, 0)
+    thread.begin(1, 0, id)
     thread.end()
   }
   await until(() => seen.length === 5)
