@@ -261,7 +261,7 @@ describeLimited(`floods in ${MEBIBYTES} MiB`, () => {
     const { keys } = rpc.LeaseTimeToLiveResponse.decode(ttl.body.subarray(5))
     const texts = keys.map((key) => Buffer.from(key).toString())
     const expected = times(LEASE_KEYS, (at) => `leased/${at}`).sort()
-    expect(texts.filter((text) => text.startsWith('leased/'))).toEqual(expected)
+    expect(texts.filter((text) => text.startsWith('leased/')).sort()).toEqual(expected)
     const { text } = await httpCall(`${member.url}/v3/lease/leases`, 'POST', '{}')
     expect(JSON.parse(text).leases).toHaveLength(LEASES)
   })
