@@ -2,7 +2,7 @@ import type { DelegatedCalls } from './delegated-calls.js'
 
 /**
  * The Lock and Campaign calls in flight. A graceful shutdown fails them while the member still
- * applies entries, so that each can remove its key from the queue before its caller is told.
+ * applies entries, so that each can remove its key from the queue before it sends the error.
  */
 export class QueuedCalls {
   /** Bounded by the memory budget: see `reserveWaiter`. */
