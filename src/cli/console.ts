@@ -13,7 +13,8 @@ export interface Screen {
  * so binary keys and values pass through unchanged.
  */
 export interface Console {
-  out(text: string): void
+  /** Blocks while the reader is not ready. The caller may reuse the bytes afterwards. */
+  out(data: string | Uint8Array): void
   err(text: string): void
   /** All of standard input. */
   readAll(): Promise<string>
@@ -41,8 +42,8 @@ export class ProcessConsole implements Console {
     return rows > 0 && columns > 0 ? { rows, columns } : undefined
   }
 
-  out(text: string): void {
-    writeAll(OUT, bytesFromText(text))
+  out(data: string | Uint8Array): void {
+    writeAll(OUT, typeof data === 'string' ? bytesFromText(data) : data)
   }
 
   err(text: string): void {

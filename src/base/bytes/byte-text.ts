@@ -20,7 +20,7 @@ const isTrail = (byte: number | undefined): boolean => byte !== undefined && (by
 /**
  * Length of the UTF-8 sequence at `at`; 0 if it is invalid, overlong or a surrogate (RFC 3629 4).
  */
-function characterBytes(bytes: Uint8Array, at: number): number {
+export function characterBytes(bytes: Uint8Array, at: number): number {
   const first = bytes[at] ?? 0
   const second = bytes[at + 1] ?? 0
   if (first < 0x80) return 1
@@ -33,8 +33,10 @@ function characterBytes(bytes: Uint8Array, at: number): number {
   return isTrail(bytes[at + 3]) ? 4 : 0
 }
 
-function codePoint(bytes: Uint8Array, at: number, length: number): number {
+/** The code point at `at`, whose `length` is from `characterBytes`. Escapes an invalid byte. */
+export function codePointAt(bytes: Uint8Array, at: number, length: number): number {
   const first = bytes[at] ?? 0
+  if (length === 0) return ESCAPE + first
   if (length === 1) return first
   let code = first & (0x7f >> length)
   for (let next = at + 1; next < at + length; next++)
@@ -48,7 +50,7 @@ function escaped(bytes: Uint8Array): string {
   let used = 0
   for (let at = 0; at < bytes.length; ) {
     const length = characterBytes(bytes, at)
-    const code = length === 0 ? ESCAPE + (bytes[at] ?? 0) : codePoint(bytes, at, length)
+    const code = codePointAt(bytes, at, length)
     if (code > 0xffff) {
       units[used++] = 0xd800 + ((code - 0x10000) >> 10)
       units[used++] = 0xdc00 + ((code - 0x10000) & 0x3ff)

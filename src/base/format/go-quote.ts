@@ -28,15 +28,15 @@ function escapeOf(code: number): string {
   return code > 0xffff ? `\\U${hex(code, 8)}` : `\\u${hex(code, 4)}`
 }
 
+/** One character as it appears between the quotes of `goQuote`. */
+export const goQuoteCharacter = (character: string): string =>
+  SHORT_ESCAPES[character] ??
+  (isVisible(character) ? character : escapeOf(character.codePointAt(0) ?? 0))
+
 /** Go's `%q`: double quotes, with unprintable characters and invalid bytes escaped. */
 export function goQuote(text: string): string {
   if (PLAIN.test(text)) return `"${text}"`
   const quoted = new TextBuilder()
-  for (const character of text) {
-    const short = SHORT_ESCAPES[character]
-    if (short !== undefined) quoted.add(short)
-    else if (isVisible(character)) quoted.add(character)
-    else quoted.add(escapeOf(character.codePointAt(0) ?? 0))
-  }
+  for (const character of text) quoted.add(goQuoteCharacter(character))
   return `"${quoted.text()}"`
 }

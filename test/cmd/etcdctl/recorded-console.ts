@@ -1,3 +1,4 @@
+import { textFromBytes } from '../../../src/base/bytes/byte-text.js'
 import type { Console, Screen } from '../../../src/cli/console.js'
 
 /** Records a command's output, and supplies its input lines. */
@@ -14,8 +15,8 @@ export class RecordedConsole implements Console {
     this.isTerminal = isTerminal
   }
 
-  out(text: string): void {
-    this.stdout += text
+  out(data: string | Uint8Array): void {
+    this.stdout += typeof data === 'string' ? data : textFromBytes(data)
   }
 
   err(text: string): void {

@@ -2,13 +2,11 @@
 import { textFromBytes } from '../../../base/bytes/byte-text.js'
 import { idToHex } from '../../../base/ids.js'
 import { goQuote } from '../../../cli/go-value.js'
+import type { OutputBuffer } from '../../../cli/output-buffer.js'
 import { fieldLine } from '../../../cli/printable.js'
 import type { KeyValue } from '../../../wire/mvccpb.js'
 import type { ResponseHeader } from '../../../wire/rpc.js'
-
-/** `\x66\x6f\x6f`. */
-const hexText = (bytes: Uint8Array): string =>
-  Array.from(bytes, (byte) => `\\x${byte.toString(16).padStart(2, '0')}`).join('')
+import { writeHex, writeQuoted } from './byte-encodings.js'
 
 export interface KeyValueForm {
   /** `--hex`. */
@@ -17,12 +15,20 @@ export interface KeyValueForm {
   readonly isValueOnly?: boolean
 }
 
-export function keyValueText(
+function writeLine(out: OutputBuffer, bytes: Uint8Array, isHex: boolean): void {
+  if (isHex) writeHex(out, bytes)
+  else out.bytes(bytes)
+  out.text('\n')
+}
+
+/** A key and its value in the `simple` format. */
+export function writeKeyValue(
+  out: OutputBuffer,
   { key, value }: Pick<KeyValue, 'key' | 'value'>,
   { isHex, isValueOnly = false }: KeyValueForm,
-): string {
-  const text = isHex ? hexText : textFromBytes
-  return isValueOnly ? `${text(value)}\n` : `${text(key)}\n${text(value)}\n`
+): void {
+  if (!isValueOnly) writeLine(out, key, isHex)
+  writeLine(out, value, isHex)
 }
 
 export const quotedLine = (name: string, value: string | Uint8Array): string =>
@@ -52,11 +58,33 @@ export function headerFields(header: ResponseHeader | undefined, isHex: boolean)
   )
 }
 
-/** `prefix` is `Prev` for a previous key-value pair. */
-export const keyValueFields = (kv: KeyValue, isHex: boolean, prefix = ''): string =>
-  quotedLine(`${prefix}Key`, kv.key) +
-  fieldLine(`${prefix}CreateRevision`, kv.createRevision) +
-  fieldLine(`${prefix}ModRevision`, kv.modRevision) +
-  fieldLine(`${prefix}Version`, kv.version) +
-  quotedLine(`${prefix}Value`, kv.value) +
-  leaseLine(`${prefix}Lease`, kv.lease, isHex)
+/** Like `fieldLine`, for the name `prefix + name`. Bytes are quoted. */
+export function writeField(
+  out: OutputBuffer,
+  prefix: string,
+  name: string,
+  value: Uint8Array | string | number | bigint,
+): void {
+  out.text('"')
+  out.text(prefix)
+  out.text(name)
+  out.text('" : ')
+  if (typeof value === 'object') writeQuoted(out, value)
+  else out.text(String(value))
+  out.text('\n')
+}
+
+/** A key-value pair in the `fields` format. `prefix` is `Prev` for a previous pair. */
+export function writeKeyValueFields(
+  out: OutputBuffer,
+  kv: KeyValue,
+  isHex: boolean,
+  prefix = '',
+): void {
+  writeField(out, prefix, 'Key', kv.key)
+  writeField(out, prefix, 'CreateRevision', kv.createRevision)
+  writeField(out, prefix, 'ModRevision', kv.modRevision)
+  writeField(out, prefix, 'Version', kv.version)
+  writeField(out, prefix, 'Value', kv.value)
+  writeField(out, prefix, 'Lease', isHex ? leaseText(kv.lease) : kv.lease)
+}

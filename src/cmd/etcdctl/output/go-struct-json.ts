@@ -4,60 +4,80 @@
  */
 
 import { jsonFieldsOf } from '../../../api/gateway/json-names.js'
-import { isBytes } from '../../../base/any-realm.js'
+import { textFromBytes } from '../../../base/bytes/byte-text.js'
 import { quoteGo } from '../../../base/format/go-json.js'
 import { invariant } from '../../../base/invariant.js'
+import type { OutputBuffer } from '../../../cli/output-buffer.js'
+import { outputBytes } from '../../../cli/printable.js'
 import type { Codec, Field } from '../../../wire/codec.js'
+import { writeBytesJson } from './byte-encodings.js'
 
 type Table = Pick<Codec<unknown, unknown>, 'name' | 'fields'>
 
 const capitalised = (name: string): string => name.charAt(0).toUpperCase() + name.slice(1)
 
 function isZero(field: Field<unknown>, value: unknown): boolean {
-  if (Array.isArray(value) || isBytes(value)) return value.length === 0
+  if (value === undefined) return true
+  if (field.presence === 'repeated' || field.scalar === 'bytes')
+    return (value as ArrayLike<unknown>).length === 0
   if (field.scalar === 'enum') return value === field.names?.[0]
-  return value === undefined || value === '' || value === 0 || value === 0n || value === false
+  return value === '' || value === 0 || value === 0n || value === false
 }
 
-export const bytesJson = ({ buffer, byteOffset, byteLength }: Uint8Array): string =>
-  `"${Buffer.from(buffer, byteOffset, byteLength).toString('base64')}"`
-
-function valueJson(field: Field<unknown>, value: unknown): string {
-  switch (field.scalar) {
-    case 'message': {
-      const table = field.message?.()
-      invariant(table !== undefined, 'a message field has a codec')
-      return structJson(table, value)
-    }
-    case 'bytes':
-      return bytesJson(value as Uint8Array)
-    case 'string':
-    case 'text':
-      return quoteGo(value as string)
-    case 'enum':
-      return String(field.names?.indexOf(value as string) ?? 0)
-    default:
-      return String(value)
-  }
+function scalarJson(field: Field<unknown>, value: unknown): string {
+  if (field.scalar === 'enum') return String(field.names?.indexOf(value as string) ?? 0)
+  return typeof value === 'string' ? quoteGo(value) : String(value)
 }
 
-/** Name and value of each field that is not zero. */
-export function structMembers(table: Table, message: unknown): readonly string[] {
+function writeValue(out: OutputBuffer, field: Field<unknown>, value: unknown): void {
+  if (field.scalar === 'message') {
+    const table = field.message?.()
+    invariant(table !== undefined, 'a message field has a codec')
+    writeStructJson(out, table, value)
+  } else if (field.scalar === 'bytes') writeBytesJson(out, value as Uint8Array)
+  else out.text(scalarJson(field, value))
+}
+
+/** A JSON array, whose elements `writeItem` writes. */
+export function writeJsonList<Item>(
+  out: OutputBuffer,
+  items: readonly Item[],
+  writeItem: (item: Item) => void,
+): void {
+  out.text('[')
+  items.forEach((item, at) => {
+    if (at > 0) out.text(',')
+    writeItem(item)
+  })
+  out.text(']')
+}
+
+/** Writes name and value of each field that is not zero. Returns whether there was one. */
+export function writeStructMembers(out: OutputBuffer, table: Table, message: unknown): boolean {
   const values = message as Readonly<Record<string, unknown>>
-  const members: string[] = []
+  let hasMembers = false
   for (const { key, name, field } of jsonFieldsOf(table)) {
     const value = values[key]
     if (isZero(field, value)) continue
-    if (field.oneof !== undefined) {
-      const held = `{"${name}":${valueJson(field, value)}}`
-      members.push(`"${capitalised(field.oneof)}":${held}`)
-    } else if (field.presence === 'repeated') {
-      const items = (value as readonly unknown[]).map((item) => valueJson(field, item))
-      members.push(`"${name}":[${items.join(',')}]`)
-    } else members.push(`"${name}":${valueJson(field, value)}`)
+    out.text(hasMembers ? ',"' : '"')
+    hasMembers = true
+    if (field.oneof !== undefined) out.text(`${capitalised(field.oneof)}":{"`)
+    out.text(name)
+    out.text('":')
+    if (field.presence !== 'repeated') writeValue(out, field, value)
+    else writeJsonList(out, value as readonly unknown[], (item) => writeValue(out, field, item))
+    if (field.oneof !== undefined) out.text('}')
   }
-  return members
+  return hasMembers
 }
 
+/** A message as a JSON object. */
+export function writeStructJson(out: OutputBuffer, table: Table, message: unknown): void {
+  out.text('{')
+  writeStructMembers(out, table, message)
+  out.text('}')
+}
+
+/** Like `writeStructJson`, for a small message. */
 export const structJson = (table: Table, message: unknown): string =>
-  `{${structMembers(table, message).join(',')}}`
+  textFromBytes(outputBytes((out) => writeStructJson(out, table, message)))

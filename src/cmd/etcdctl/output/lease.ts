@@ -2,8 +2,7 @@
  * Output of the lease commands. The Go client has its own structs for these responses, which embed
  * the header's fields. Their protobuf form is only the header.
  */
-import { textFromBytes } from '../../../base/bytes/byte-text.js'
-import { fieldLine, type Printable } from '../../../cli/printable.js'
+import { fieldLine, type Output, type Printable, writeOutput } from '../../../cli/printable.js'
 import {
   type LeaseGrantResponse,
   type LeaseKeepAliveResponse,
@@ -11,8 +10,10 @@ import {
   type LeaseTimeToLiveResponse,
   ResponseHeader,
 } from '../../../wire/rpc.js'
-import { headerFields, leaseLine, leaseText, quotedLine } from './fields.js'
-import { bytesJson, structMembers } from './go-struct-json.js'
+import { writeBytesJson } from './byte-encodings.js'
+import { headerFields, leaseLine, leaseText, writeField } from './fields.js'
+import { writeJsonList, writeStructMembers } from './go-struct-json.js'
+import { writeProtobuf } from './message.js'
 
 interface WithHeader {
   readonly header: ResponseHeader | undefined
@@ -21,17 +22,25 @@ interface WithHeader {
 function leaseOutput(
   { header }: WithHeader,
   texts: Readonly<{
-    simple: () => string
-    fields: (isHex: boolean) => string
-    members: () => string
+    simple: () => Output
+    fields: (isHex: boolean) => Output
+    members: () => Output
   }>,
 ): Printable {
   const whole = header ?? ResponseHeader.create({})
   return {
     simple: texts.simple,
-    fields: (isHex) => headerFields(header, isHex) + texts.fields(isHex),
-    json: () => `{${[...structMembers(ResponseHeader, whole), texts.members()].join(',')}}\n`,
-    protobuf: () => ResponseHeader.encode(whole),
+    fields: (isHex) => (out) => {
+      out.text(headerFields(header, isHex))
+      writeOutput(out, texts.fields(isHex))
+    },
+    json: () => (out) => {
+      out.text('{')
+      if (writeStructMembers(out, ResponseHeader, whole)) out.text(',')
+      writeOutput(out, texts.members())
+      out.text('}\n')
+    },
+    protobuf: () => (out) => writeProtobuf(out, ResponseHeader, whole),
   }
 }
 
@@ -58,29 +67,49 @@ export const timeToLiveOutput = (
   withKeys: boolean,
 ): Printable => {
   const { ID, TTL, grantedTTL, keys } = response
-  const attached = () => `, attached keys([${keys.map(textFromBytes).join(' ')}])`
   return leaseOutput(response, {
-    simple: () =>
-      grantedTTL === 0 && TTL === -1
-        ? `lease ${leaseText(ID)} already expired\n`
-        : `lease ${leaseText(ID)} granted with TTL(${grantedTTL}s), remaining(${TTL}s)` +
-          `${withKeys ? attached() : ''}\n`,
-    fields: (isHex) =>
-      leaseLine('ID', ID, isHex) +
-      fieldLine('TTL', TTL) +
-      fieldLine('GrantedTTL', grantedTTL) +
-      keys.map((key) => quotedLine('Key', key)).join(''),
-    members: () =>
-      `"id":${ID},"ttl":${TTL},"granted-ttl":${grantedTTL},` +
-      `"keys":${keys.length === 0 ? 'null' : `[${keys.map(bytesJson).join(',')}]`}`,
+    simple: () => (out) => {
+      if (grantedTTL === 0 && TTL === -1) {
+        out.text(`lease ${leaseText(ID)} already expired\n`)
+        return
+      }
+      out.text(`lease ${leaseText(ID)} granted with TTL(${grantedTTL}s), remaining(${TTL}s)`)
+      if (withKeys) {
+        out.text(', attached keys([')
+        keys.forEach((key, at) => {
+          if (at > 0) out.text(' ')
+          out.bytes(key)
+        })
+        out.text('])')
+      }
+      out.text('\n')
+    },
+    fields: (isHex) => (out) => {
+      out.text(leaseLine('ID', ID, isHex))
+      out.text(fieldLine('TTL', TTL) + fieldLine('GrantedTTL', grantedTTL))
+      for (const key of keys) writeField(out, '', 'Key', key)
+    },
+    members: () => (out) => {
+      out.text(`"id":${ID},"ttl":${TTL},"granted-ttl":${grantedTTL},"keys":`)
+      if (keys.length === 0) out.text('null')
+      else writeJsonList(out, keys, (key) => writeBytesJson(out, key))
+    },
   })
 }
 
 export const leasesOutput = (response: LeaseLeasesResponse): Printable => {
-  const ids = response.leases.map(({ ID }) => ID)
+  const { leases } = response
   return leaseOutput(response, {
-    simple: () => `found ${ids.length} leases\n${ids.map((id) => `${leaseText(id)}\n`).join('')}`,
-    fields: (isHex) => ids.map((id) => leaseLine('ID', id, isHex)).join(''),
-    members: () => `"leases":[${ids.map((id) => `{"id":${id}}`).join(',')}]`,
+    simple: () => (out) => {
+      out.text(`found ${leases.length} leases\n`)
+      for (const { ID } of leases) out.text(`${leaseText(ID)}\n`)
+    },
+    fields: (isHex) => (out) => {
+      for (const { ID } of leases) out.text(leaseLine('ID', ID, isHex))
+    },
+    members: () => (out) => {
+      out.text('"leases":')
+      writeJsonList(out, leases, ({ ID }) => out.text(`{"id":${ID}}`))
+    },
   })
 }

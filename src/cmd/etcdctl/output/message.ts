@@ -1,6 +1,31 @@
+import { jsonFieldsOf } from '../../../api/gateway/json-names.js'
+import type { OutputBuffer } from '../../../cli/output-buffer.js'
 import type { Printable } from '../../../cli/printable.js'
 import type { Codec } from '../../../wire/codec.js'
-import { structJson } from './go-struct-json.js'
+import { Writer } from '../../../wire/writer.js'
+import { writeStructJson } from './go-struct-json.js'
+
+/**
+ * Encodes a message one field, or one element of a list, at a time. The result equals the encoding
+ * of the whole message, because the API has no field that is written when it is absent.
+ */
+export function writeProtobuf<Init>(
+  out: OutputBuffer,
+  codec: Codec<unknown, Init>,
+  message: Init,
+): void {
+  const writer = new Writer()
+  const write = (part: unknown): void => {
+    codec.write(part as Init, writer)
+    out.bytes(writer.buffer, 0, writer.position)
+    writer.position = 0
+  }
+  for (const { key } of jsonFieldsOf(codec)) {
+    const value = (message as Readonly<Record<string, unknown>>)[key]
+    if (Array.isArray(value)) for (const item of value) write({ [key]: [item] })
+    else write({ [key]: value })
+  }
+}
 
 /** Output for a single API message. The JSON and protobuf formats are derived from its codec. */
 export function messageOutput<Value>(
@@ -10,7 +35,10 @@ export function messageOutput<Value>(
 ): Printable {
   return {
     ...renderers,
-    json: () => `${structJson(codec, message)}\n`,
-    protobuf: () => codec.encode(message),
+    json: () => (out) => {
+      writeStructJson(out, codec, message)
+      out.text('\n')
+    },
+    protobuf: () => (out) => writeProtobuf(out, codec, message),
   }
 }

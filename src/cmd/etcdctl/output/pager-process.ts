@@ -1,6 +1,5 @@
 import { type ChildProcess, spawn } from 'node:child_process'
 import { once } from 'node:events'
-import { bytesFromText } from '../../../base/bytes/byte-text.js'
 import type { Environment } from '../session/environment.js'
 
 /**
@@ -12,7 +11,7 @@ const SHELL_METACHARACTERS = /[|&;<>()$`\\"'*?[#~=%]/
 
 /** The input of a running pager. */
 export interface Pager {
-  readonly write: (text: string) => Promise<void>
+  readonly write: (bytes: Uint8Array) => Promise<void>
   /** Whether the pager has exited. */
   readonly hasExited?: () => boolean
   /** Closes the input and waits for the pager to exit. */
@@ -50,8 +49,8 @@ function readerOf(child: ChildProcess): Pager {
     })
   return {
     hasExited: () => hasExited,
-    write: async (text) => {
-      if (stdin === null || hasExited || stdin.write(bytesFromText(text))) return
+    write: async (bytes) => {
+      if (stdin === null || hasExited || stdin.write(bytes)) return
       await Promise.race([once(stdin, 'drain').catch(() => undefined), ended])
     },
     end: async () => {

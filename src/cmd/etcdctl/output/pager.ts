@@ -1,30 +1,33 @@
 /** In a terminal, long output goes to a pager, following git's rules. */
+import { textFromBytes } from '../../../base/bytes/byte-text.js'
 import type { Screen } from '../../../cli/console.js'
+import { type Output, outputBytes, printOutput } from '../../../cli/printable.js'
 import type { Session } from '../session/session.js'
 import type { Pager } from './pager-process.js'
 
 const DEFAULT_PAGER = 'less'
 
-/** Prints the strings, through a pager if they do not fit on the screen. */
+/** Prints the outputs, through a pager if they do not fit on the screen. */
 export async function page(
   { console, environment }: Pick<Session, 'console' | 'environment'>,
-  texts: AsyncIterable<string> | Iterable<string>,
+  outputs: AsyncIterable<Output> | Iterable<Output>,
 ): Promise<void> {
   const { PAGER: pager = DEFAULT_PAGER, TERM: term } = environment
   const { screen } = console
   const hasPager = pager !== '' && pager !== 'cat' && term !== 'dumb'
   if (screen === undefined || !hasPager) {
-    for await (const text of texts) console.out(text)
+    for await (const output of outputs) printOutput(console, output)
     return
   }
-  let held = ''
+  const held: Uint8Array[] = []
   let rows = 0
   let reader: Pager | undefined
   try {
-    for await (const text of texts) {
+    for await (const output of outputs) {
+      const bytes = outputBytes(output)
+      held.push(bytes)
       if (reader === undefined) {
-        held += text
-        rows += rowsOf(text, screen)
+        rows += rowsOf(textFromBytes(bytes), screen)
         if (rows < screen.rows) continue
         // Most output fits: the pager's code is loaded only when it is needed.
         const { startPager } = await import('./pager-process.js')
@@ -32,11 +35,10 @@ export async function page(
           write: async (all) => console.out(all),
         }
       }
-      await reader.write(held === '' ? text : held)
-      held = ''
+      for (const chunk of held.splice(0)) await reader.write(chunk)
       if (reader.hasExited?.() === true) return
     }
-    console.out(held)
+    for (const chunk of held) console.out(chunk)
   } finally {
     await reader?.end?.()
   }

@@ -1,9 +1,11 @@
 import { quoteGo } from '../../../base/format/go-json.js'
+import type { OutputBuffer } from '../../../cli/output-buffer.js'
 import { fieldLine, type Printable } from '../../../cli/printable.js'
 import { Event } from '../../../wire/mvccpb.js'
 import { ResponseHeader, WatchResponse } from '../../../wire/rpc.js'
-import { headerFields, type KeyValueForm, keyValueFields, keyValueText } from './fields.js'
-import { structJson } from './go-struct-json.js'
+import { headerFields, type KeyValueForm, writeKeyValue, writeKeyValueFields } from './fields.js'
+import { writeJsonList, writeStructJson } from './go-struct-json.js'
+import { writeProtobuf } from './message.js'
 
 /** Whether the response is a progress notification. */
 export const isProgress = ({
@@ -18,39 +20,43 @@ interface EventForm extends KeyValueForm {
   readonly arrivedAt?: Date | undefined
 }
 
-function eventText({ type, kv, prevKv }: Event, form: EventForm): string {
-  const [before, after] = [prevKv, kv].map((one) => (one ? keyValueText(one, form) : ''))
+function writeEvents(out: OutputBuffer, events: readonly Event[], form: EventForm): void {
   const time = form.arrivedAt === undefined ? '' : `${form.arrivedAt.toISOString()} `
-  return `${time}${type}\n${before}${after}`
+  for (const { type, kv, prevKv } of events) {
+    out.text(`${time}${type}\n`)
+    if (prevKv !== undefined) writeKeyValue(out, prevKv, form)
+    if (kv !== undefined) writeKeyValue(out, kv, form)
+  }
 }
 
-const eventFields = ({ type, kv, prevKv }: Event, isHex: boolean): string =>
-  fieldLine('Type', type) +
-  (prevKv === undefined ? '' : keyValueFields(prevKv, isHex, 'Prev')) +
-  (kv === undefined ? '' : keyValueFields(kv, isHex))
+function writeFields(out: OutputBuffer, { header, events }: WatchResponse, isHex: boolean): void {
+  out.text(headerFields(header, isHex))
+  for (const { type, kv, prevKv } of events) {
+    out.text(fieldLine('Type', type))
+    if (prevKv !== undefined) writeKeyValueFields(out, prevKv, isHex, 'Prev')
+    if (kv !== undefined) writeKeyValueFields(out, kv, isHex)
+  }
+}
 
-function json(response: WatchResponse): string {
+function writeJson(out: OutputBuffer, response: WatchResponse): void {
   const { header, events, compactRevision, canceled, created, cancelReason } = response
-  const items = events.map((event) => structJson(Event, event)).join(',')
-  const members = [
-    `"Header":${structJson(ResponseHeader, header ?? {})}`,
-    `"Events":${canceled ? 'null' : `[${items}]`}`,
-    `"CompactRevision":${compactRevision}`,
-    `"Canceled":${canceled}`,
-    `"Created":${created}`,
-    `"CancelReason":${quoteGo(cancelReason)}`,
-  ]
-  return `{${members.join(',')}}\n`
+  out.text('{"Header":')
+  writeStructJson(out, ResponseHeader, header ?? {})
+  out.text(',"Events":')
+  if (canceled) out.text('null')
+  else writeJsonList(out, events, (event) => writeStructJson(out, Event, event))
+  out.text(
+    `,"CompactRevision":${compactRevision},"Canceled":${canceled},"Created":${created}` +
+      `,"CancelReason":${quoteGo(cancelReason)}}\n`,
+  )
 }
 
 export const watchOutput = (response: WatchResponse, form: EventForm): Printable => ({
-  simple: () => response.events.map((event) => eventText(event, form)).join(''),
-  fields: (isHex) =>
-    headerFields(response.header, isHex) +
-    response.events.map((event) => eventFields(event, isHex)).join(''),
-  json: () => json(response),
-  protobuf: () => {
+  simple: () => (out) => writeEvents(out, response.events, form),
+  fields: (isHex) => (out) => writeFields(out, response, isHex),
+  json: () => (out) => writeJson(out, response),
+  protobuf: () => (out) => {
     const { header, events, compactRevision, canceled, created } = response
-    return WatchResponse.encode({ header, events, compactRevision, canceled, created })
+    writeProtobuf(out, WatchResponse, { header, events, compactRevision, canceled, created })
   },
 })

@@ -2,6 +2,7 @@ import type { Command } from '../../../../cli/command.js'
 import type { Console } from '../../../../cli/console.js'
 import { switchFlag } from '../../../../cli/flag.js'
 import { goQuote } from '../../../../cli/go-value.js'
+import type { OutputBuffer } from '../../../../cli/output-buffer.js'
 import type { ParsedArgs } from '../../../../cli/parse-args.js'
 import { fieldLine, type Printable } from '../../../../cli/printable.js'
 import { METHODS } from '../../../../client/methods.js'
@@ -11,8 +12,8 @@ import { keyRangeOf } from '../../arguments/key-range.js'
 import {
   headerFields,
   type KeyValueForm,
-  keyValueFields,
-  keyValueText,
+  writeKeyValue,
+  writeKeyValueFields,
 } from '../../output/fields.js'
 import { messageOutput } from '../../output/message.js'
 import type { Run, Session } from '../../session/session.js'
@@ -38,21 +39,28 @@ export async function deleteRequestOf(
   return DeleteRangeRequest.create({ ...range, prevKv: flags.isOn('prev-kv') })
 }
 
-export const deleteText = ({ deleted, prevKvs }: DeleteRangeResponse, form: KeyValueForm): string =>
-  `${deleted}\n${prevKvs.map((kv) => keyValueText(kv, form)).join('')}`
+export function writeDelete(
+  out: OutputBuffer,
+  { deleted, prevKvs }: DeleteRangeResponse,
+  form: KeyValueForm,
+): void {
+  out.text(`${deleted}\n`)
+  for (const kv of prevKvs) writeKeyValue(out, kv, form)
+}
 
-export const deleteFields = (
+export function writeDeleteFields(
+  out: OutputBuffer,
   { header, deleted, prevKvs }: DeleteRangeResponse,
   isHex: boolean,
-): string =>
-  headerFields(header, isHex) +
-  fieldLine('Deleted', deleted) +
-  prevKvs.map((kv) => keyValueFields(kv, isHex, 'Prev')).join('')
+): void {
+  out.text(headerFields(header, isHex) + fieldLine('Deleted', deleted))
+  for (const kv of prevKvs) writeKeyValueFields(out, kv, isHex, 'Prev')
+}
 
 const deleteOutput = (response: DeleteRangeResponse, form: KeyValueForm): Printable =>
   messageOutput(DeleteRangeResponse, response, {
-    simple: () => deleteText(response, form),
-    fields: (isHex) => deleteFields(response, isHex),
+    simple: () => (out) => writeDelete(out, response, form),
+    fields: (isHex) => (out) => writeDeleteFields(out, response, isHex),
   })
 
 async function run(session: Session): Promise<void> {

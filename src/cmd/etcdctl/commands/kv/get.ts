@@ -3,16 +3,17 @@ import type { Command } from '../../../../cli/command.js'
 import { badArguments, CommandFailure, EXIT } from '../../../../cli/command-failure.js'
 import { numberFlag, switchFlag, textFlag } from '../../../../cli/flag.js'
 import { goQuote } from '../../../../cli/go-value.js'
+import { CHUNK_BYTES, type OutputBuffer } from '../../../../cli/output-buffer.js'
 import type { ParsedArgs } from '../../../../cli/parse-args.js'
-import { fieldLine, type Printable } from '../../../../cli/printable.js'
+import { fieldLine, type Output, type Printable } from '../../../../cli/printable.js'
 import { METHODS } from '../../../../client/methods.js'
 import { RangeRequest, RangeResponse } from '../../../../wire/rpc.js'
 import { keyRangeOf } from '../../arguments/key-range.js'
 import {
   headerFields,
   type KeyValueForm,
-  keyValueFields,
-  keyValueText,
+  writeKeyValue,
+  writeKeyValueFields,
 } from '../../output/fields.js'
 import { messageOutput } from '../../output/message.js'
 import { page } from '../../output/pager.js'
@@ -20,8 +21,8 @@ import { hintAtV2 } from '../../session/other-api-hints.js'
 import type { Run, Session } from '../../session/session.js'
 import { awaitFirstChunk, mergeChunks, rangeChunks } from './range-stream.js'
 
-/** Output is flushed when it reaches this length. */
-const PART_LENGTH = 1 << 16
+/** Bytes of keys and values in one part of the `simple` output. */
+const OUTPUT_BYTES = 16 * CHUNK_BYTES
 
 const ORDERS: Readonly<Record<string, RangeRequest['sortOrder']>> = {
   '': 'NONE',
@@ -88,35 +89,49 @@ export function rangeRequestOf({ values: flags, args }: ParsedArgs): RangeReques
   })
 }
 
-export const rangeText = ({ kvs }: RangeResponse, form: KeyValueForm): string =>
-  kvs.map((kv) => keyValueText(kv, form)).join('')
+export function writeRange(
+  out: OutputBuffer,
+  { kvs }: Pick<RangeResponse, 'kvs'>,
+  form: KeyValueForm,
+): void {
+  for (const kv of kvs) writeKeyValue(out, kv, form)
+}
 
-export const rangeFields = ({ header, kvs, more, count }: RangeResponse, isHex: boolean): string =>
-  headerFields(header, isHex) +
-  kvs.map((kv) => keyValueFields(kv, isHex)).join('') +
-  fieldLine('More', more) +
-  fieldLine('Count', count)
+export function writeRangeFields(
+  out: OutputBuffer,
+  { header, kvs, more, count }: RangeResponse,
+  isHex: boolean,
+): void {
+  out.text(headerFields(header, isHex))
+  for (const kv of kvs) writeKeyValueFields(out, kv, isHex)
+  out.text(fieldLine('More', more) + fieldLine('Count', count))
+}
 
 export const rangeOutput = (response: RangeResponse, form: KeyValueForm): Printable =>
   messageOutput(RangeResponse, response, {
-    simple: () => rangeText(response, form),
-    fields: (isHex) => rangeFields(response, isHex),
+    simple: () => (out) => writeRange(out, response, form),
+    fields: (isHex) => (out) => writeRangeFields(out, response, isHex),
   })
 
 type Parts = AsyncIterable<RangeResponse> | readonly RangeResponse[]
 
-/** Yields the output in chunks: all keys together can exceed the maximum string length. */
-async function* textsOf(parts: Parts, form: KeyValueForm): AsyncGenerator<string, void, void> {
+/** Divides the `simple` output, so that a pager can wait for its reader between the parts. */
+async function* outputsOf(parts: Parts, form: KeyValueForm): AsyncGenerator<Output, void, void> {
   for await (const { kvs } of parts) {
-    let text = ''
-    for (const kv of kvs) {
-      text += keyValueText(kv, form)
-      if (text.length < PART_LENGTH) continue
-      yield text
-      text = ''
+    for (let start = 0; start < kvs.length; ) {
+      const some = kvs.slice(start, endOfOutput(kvs, start))
+      yield (out) => writeRange(out, { kvs: some }, form)
+      start += some.length
     }
-    yield text
   }
+}
+
+/** The index after the last pair of the output that begins at `start`. */
+function endOfOutput(kvs: RangeResponse['kvs'], start: number): number {
+  let end = start
+  for (let bytes = 0, kv = kvs[end]; kv !== undefined && bytes < OUTPUT_BYTES; kv = kvs[++end])
+    bytes += kv.key.length + kv.value.length
+  return end
 }
 
 async function run(session: Session): Promise<void> {
@@ -134,7 +149,7 @@ async function run(session: Session): Promise<void> {
   }
   const form = { isHex: flags.isOn('hex'), isValueOnly }
   if (session.format === 'simple') {
-    await page(session, textsOf(parts, form))
+    await page(session, outputsOf(parts, form))
     const isEmpty = Array.isArray(parts) && parts.every(({ kvs }) => kvs.length === 0)
     if (isEmpty) await hintAtV2(session, { kind: 'key', key: session.args[0] ?? '' })
   } else session.print(rangeOutput(await mergeChunks(parts), form))

@@ -4,6 +4,7 @@ import type { Command } from '../../../../cli/command.js'
 import { badArguments } from '../../../../cli/command-failure.js'
 import type { Console } from '../../../../cli/console.js'
 import { switchFlag, textFlag } from '../../../../cli/flag.js'
+import type { OutputBuffer } from '../../../../cli/output-buffer.js'
 import type { ParsedArgs } from '../../../../cli/parse-args.js'
 import type { Printable } from '../../../../cli/printable.js'
 import { METHODS } from '../../../../client/methods.js'
@@ -12,8 +13,8 @@ import { parseInBase } from '../../arguments/number-argument.js'
 import {
   headerFields,
   type KeyValueForm,
-  keyValueFields,
-  keyValueText,
+  writeKeyValue,
+  writeKeyValueFields,
 } from '../../output/fields.js'
 import { messageOutput } from '../../output/message.js'
 import type { Run, Session } from '../../session/session.js'
@@ -47,16 +48,24 @@ export async function putRequestOf(
   })
 }
 
-export const putText = ({ prevKv }: PutResponse, form: KeyValueForm): string =>
-  `OK\n${prevKv === undefined ? '' : keyValueText(prevKv, form)}`
+export function writePut(out: OutputBuffer, { prevKv }: PutResponse, form: KeyValueForm): void {
+  out.text('OK\n')
+  if (prevKv !== undefined) writeKeyValue(out, prevKv, form)
+}
 
-export const putFields = ({ header, prevKv }: PutResponse, isHex: boolean): string =>
-  headerFields(header, isHex) + (prevKv === undefined ? '' : keyValueFields(prevKv, isHex, 'Prev'))
+export function writePutFields(
+  out: OutputBuffer,
+  { header, prevKv }: PutResponse,
+  isHex: boolean,
+): void {
+  out.text(headerFields(header, isHex))
+  if (prevKv !== undefined) writeKeyValueFields(out, prevKv, isHex, 'Prev')
+}
 
 const putOutput = (response: PutResponse, form: KeyValueForm): Printable =>
   messageOutput(PutResponse, response, {
-    simple: () => putText(response, form),
-    fields: (isHex) => putFields(response, isHex),
+    simple: () => (out) => writePut(out, response, form),
+    fields: (isHex) => (out) => writePutFields(out, response, isHex),
   })
 
 async function run(session: Session): Promise<void> {

@@ -2,6 +2,7 @@ import type { Command } from '../../../../cli/command.js'
 import { badArguments, CommandFailure, EXIT } from '../../../../cli/command-failure.js'
 import type { Console } from '../../../../cli/console.js'
 import { switchFlag } from '../../../../cli/flag.js'
+import type { OutputBuffer } from '../../../../cli/output-buffer.js'
 import { parseCommandLine } from '../../../../cli/parse.js'
 import type { ParsedArgs } from '../../../../cli/parse-args.js'
 import { fieldLine, type Printable } from '../../../../cli/printable.js'
@@ -13,9 +14,9 @@ import { parseCompare } from '../../arguments/txn-compare.js'
 import { headerFields, type KeyValueForm } from '../../output/fields.js'
 import { messageOutput } from '../../output/message.js'
 import type { Run, Session } from '../../session/session.js'
-import { delCommand, deleteFields, deleteRequestOf, deleteText } from './del.js'
-import { getCommand, rangeFields, rangeRequestOf, rangeText } from './get.js'
-import { putCommand, putFields, putRequestOf, putText } from './put.js'
+import { delCommand, deleteRequestOf, writeDelete, writeDeleteFields } from './del.js'
+import { getCommand, rangeRequestOf, writeRange, writeRangeFields } from './get.js'
+import { putCommand, putRequestOf, writePut, writePutFields } from './put.js'
 
 type ToRequest = (words: ParsedArgs, console: Console) => RequestOp | Promise<RequestOp>
 
@@ -71,34 +72,33 @@ async function parseRequest(line: string, console: Console): Promise<RequestOp> 
   throw new CommandFailure(`invalid txn request: ${line}`, EXIT.invalidInput)
 }
 
-function partText(part: TxnResponse['responses'][number], form: KeyValueForm): string {
-  const { responseRange, responsePut, responseDeleteRange, responseTxn } = part
-  if (responseRange !== undefined) return rangeText(responseRange, form)
-  if (responsePut !== undefined) return putText(responsePut, form)
-  if (responseDeleteRange !== undefined) return deleteText(responseDeleteRange, form)
-  return responseTxn === undefined ? '' : txnText(responseTxn, form)
+function writeTxn(out: OutputBuffer, response: TxnResponse, form: KeyValueForm): void {
+  out.text(response.succeeded ? 'SUCCESS\n' : 'FAILURE\n')
+  for (const part of response.responses) {
+    const { responseRange, responsePut, responseDeleteRange, responseTxn } = part
+    out.text('\n')
+    if (responseRange !== undefined) writeRange(out, responseRange, form)
+    if (responsePut !== undefined) writePut(out, responsePut, form)
+    if (responseDeleteRange !== undefined) writeDelete(out, responseDeleteRange, form)
+    if (responseTxn !== undefined) writeTxn(out, responseTxn, form)
+  }
 }
 
-const txnText = ({ succeeded, responses }: TxnResponse, form: KeyValueForm): string =>
-  `${succeeded ? 'SUCCESS' : 'FAILURE'}\n` +
-  responses.map((part) => `\n${partText(part, form)}`).join('')
-
-const txnFields = ({ header, succeeded, responses }: TxnResponse, isHex: boolean): string =>
-  headerFields(header, isHex) +
-  fieldLine('Succeeded', succeeded) +
-  responses
-    .map(({ responseRange, responsePut, responseDeleteRange, responseTxn }) => {
-      if (responseRange !== undefined) return rangeFields(responseRange, isHex)
-      if (responsePut !== undefined) return putFields(responsePut, isHex)
-      if (responseDeleteRange !== undefined) return deleteFields(responseDeleteRange, isHex)
-      return responseTxn === undefined ? '' : txnFields(responseTxn, isHex)
-    })
-    .join('')
+function writeTxnFields(out: OutputBuffer, response: TxnResponse, isHex: boolean): void {
+  out.text(headerFields(response.header, isHex) + fieldLine('Succeeded', response.succeeded))
+  for (const part of response.responses) {
+    const { responseRange, responsePut, responseDeleteRange, responseTxn } = part
+    if (responseRange !== undefined) writeRangeFields(out, responseRange, isHex)
+    if (responsePut !== undefined) writePutFields(out, responsePut, isHex)
+    if (responseDeleteRange !== undefined) writeDeleteFields(out, responseDeleteRange, isHex)
+    if (responseTxn !== undefined) writeTxnFields(out, responseTxn, isHex)
+  }
+}
 
 const txnOutput = (response: TxnResponse, form: KeyValueForm): Printable =>
   messageOutput(TxnResponse, response, {
-    simple: () => txnText(response, form),
-    fields: (isHex) => txnFields(response, isHex),
+    simple: () => (out) => writeTxn(out, response, form),
+    fields: (isHex) => (out) => writeTxnFields(out, response, isHex),
   })
 
 async function run(session: Session): Promise<void> {

@@ -27,8 +27,8 @@ export class ShellConsole implements Console {
     this.#isEnded = true
   }
 
-  out(text: string): void {
-    if (!this.#isEnded) this.#console.out(text)
+  out(data: string | Uint8Array): void {
+    if (!this.#isEnded) this.#console.out(data)
   }
 
   err(text: string): void {
