@@ -3,6 +3,7 @@ import { ClientError } from '../client-error.js'
 
 /** The gRPC message prefix: one byte for the compressed flag, and four for the length. */
 const PREFIX_BYTES = 5
+const NO_BYTES = new Uint8Array(0)
 
 /** A message with its prefix, as it is sent. */
 export function framed(message: Uint8Array): Buffer {
@@ -29,9 +30,8 @@ export class MessageReader {
   readonly #onLength: ((bytes: number) => void) | undefined
   readonly #prefix = new Uint8Array(PREFIX_BYTES)
   #prefixRead = 0
-  #parts: Uint8Array[] = []
-  #partsBytes = 0
-  #length = 0
+  #message = NO_BYTES
+  #messageRead = 0
 
   constructor(bytesMax: number, onLength?: (bytes: number) => void) {
     this.#onLength = onLength
@@ -55,46 +55,33 @@ export class MessageReader {
         this.#prefix[this.#prefixRead++] = byte
         if (this.#prefixRead === PREFIX_BYTES) this.#begin()
       }
-      const part = chunk.subarray(at, at + this.#length - this.#partsBytes)
+      const part = chunk.subarray(at, at + this.#message.length - this.#messageRead)
       at += part.length
-      this.#partsBytes += part.length
-      if (this.#partsBytes < this.#length) {
-        // Copy, because the socket's buffer is reused.
-        if (part.length > 0) this.#parts.push(new Uint8Array(part))
-        return messages
-      }
-      messages.push(this.#whole(part))
+      this.#message.set(part, this.#messageRead)
+      this.#messageRead += part.length
+      if (this.#messageRead < this.#message.length) return messages
+      messages.push(this.#message)
+      this.#message = NO_BYTES
       this.#prefixRead = 0
     }
   }
 
   #begin(): void {
     const [flag = 0] = this.#prefix
-    this.#length = new DataView(this.#prefix.buffer).getUint32(1)
-    this.#partsBytes = 0
+    const length = new DataView(this.#prefix.buffer).getUint32(1)
     if (flag !== 0)
       throw new ClientError({
         status: STATUS.INTERNAL,
         message: 'grpc: the server sent a compressed message, which was not asked for',
       })
-    if (this.#length > this.#bytesMax)
+    if (length > this.#bytesMax)
       throw new ClientError({
         status: STATUS.RESOURCE_EXHAUSTED,
-        message: `grpc: received message larger than max (${this.#length} vs. ${this.#bytesMax})`,
+        message: `grpc: received message larger than max (${length} vs. ${this.#bytesMax})`,
       })
-    this.#onLength?.(this.#length)
-  }
-
-  #whole(last: Uint8Array): Uint8Array {
-    if (this.#parts.length === 0) return new Uint8Array(last)
-    const whole = new Uint8Array(this.#length)
-    let at = 0
-    for (const part of this.#parts) {
-      whole.set(part, at)
-      at += part.length
-    }
-    whole.set(last, at)
-    this.#parts = []
-    return whole
+    this.#onLength?.(length)
+    // The pages of a large array take no memory until the data arrives.
+    this.#message = new Uint8Array(length)
+    this.#messageRead = 0
   }
 }
