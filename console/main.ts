@@ -1,13 +1,20 @@
 import { readAddress, writeAddress } from './data/address.js'
-import { healthOf, readCluster } from './member/cluster-reader.js'
-import { MemberClient } from './member/member-client.js'
 import type { MemberListResponse } from './member/messages.js'
-import { loginStore } from './member/saved-login.js'
-import { h } from './page/elements.js'
-import { showFormDialog } from './page/form-dialog.js'
+import { button, h } from './page/elements.js'
+import { closeDialogs, showFormDialog } from './page/form-dialog.js'
 import { connectPreviewSwitch } from './page/preview-switch.js'
+import { Reachability } from './page/reachability.js'
+import type { Session } from './page/session.js'
+import { Sessions } from './page/sessions.js'
 import { listenForShortcuts, showShortcuts } from './page/shortcuts.js'
-import { isAborted, messageOf, type Page, type View, type ViewOptions } from './page/view.js'
+import {
+  isAborted,
+  messageOf,
+  type Page,
+  SIGN_IN_EVENT,
+  type View,
+  type ViewOptions,
+} from './page/view.js'
 import { createUsersView } from './views/auth/users-view.js'
 import { createChartsView } from './views/charts/charts-view.js'
 import { createClusterView } from './views/cluster/cluster-view.js'
@@ -38,7 +45,6 @@ const VIEWS: Readonly<Record<string, (options: ViewOptions) => View>> = {
 }
 const FIRST_VIEW = 'cluster'
 const NOTICE_MS = 6000
-const PROBE_INTERVAL_MS = 2000
 
 const slot = (id: string): HTMLElement => {
   const element = document.getElementById(id)
@@ -46,56 +52,19 @@ const slot = (id: string): HTMLElement => {
   return element
 }
 
-/** Shows a banner when the member stops responding, and polls until it responds again. */
-class Reachability {
-  #isReachable = true
-  readonly #waiting = new Map<() => void, AbortSignal>()
-  /** Rejects while the member is unreachable. */
-  readonly #probe: () => Promise<unknown>
-
-  constructor(probe: () => Promise<unknown>) {
-    this.#probe = probe
-  }
-
-  report(isReachable: boolean): void {
-    if (isReachable === this.#isReachable) return
-    this.#isReachable = isReachable
-    slot('gone').hidden = isReachable
-    if (!isReachable) {
-      this.#scheduleProbe()
-      return
-    }
-    const callbacks = [...this.#waiting]
-    this.#waiting.clear()
-    for (const [callback, signal] of callbacks) if (!signal.aborted) callback()
-  }
-
-  whenReachable(callback: () => void, signal: AbortSignal): void {
-    if (this.#isReachable) setTimeout(callback, PROBE_INTERVAL_MS)
-    else this.#waiting.set(callback, signal)
-  }
-
-  #scheduleProbe(): void {
-    setTimeout(() => {
-      if (this.#isReachable) return
-      this.#probe().catch(() => undefined)
-      this.#scheduleProbe()
-    }, PROBE_INTERVAL_MS)
-  }
-}
-
-const reachability = new Reachability(() => calls.page('version'))
-const calls: MemberClient = new MemberClient({
-  base: apiBaseUrl(),
-  signIn: () => promptSignIn(),
-  onUser: showUser,
-  onReachable: (isReachable) => reachability.report(isReachable),
-  onRevision: (revision) => revisionTimes.note(Date.now(), Number(revision)),
-  visibility: document,
-  // Session storage survives a reload, and is cleared when the tab is closed.
-  logins: loginStore(() => sessionStorage, apiBaseUrl()),
-  explainDelay: async () => healthOf(await readCluster(calls)).advice,
-})
+const reachability = new Reachability(slot('gone'), () => page.calls.page('version'))
+const sessions = new Sessions(
+  {
+    base: apiBaseUrl(),
+    onReachable: (isReachable) => reachability.report(isReachable),
+    onRevision: (revision) => revisionTimes.note(Date.now(), Number(revision)),
+    visibility: document,
+  },
+  render,
+)
+let page: Page = pageOf(sessions.current)
+let shown: { readonly name: string; readonly view: View; readonly end: AbortController } | undefined
+let noticeTimer: ReturnType<typeof setTimeout> | undefined
 
 /** The console is served one path segment below the APIs, also behind a proxy. */
 function apiBaseUrl(): URL {
@@ -106,56 +75,70 @@ function apiBaseUrl(): URL {
   return url
 }
 
-const promptSignIn = (): Promise<boolean> =>
-  showFormDialog({
-    title: 'Sign in',
-    text: [
-      h(
-        'p',
-        {},
-        'Authentication is enabled on this cluster. Sign in as a user that has a password; a client certificate alone cannot sign in.',
-      ),
-    ],
-    fields: [
-      { name: 'name', label: 'User' },
-      { name: 'password', label: 'Password', type: 'password', isOptional: true },
-    ],
-    action: 'Sign in',
-    submit: ({ name = '', password = '' }) => calls.authenticate(name, password),
-  })
-
-function showUser(): void {
-  const signOut = h('button', { type: 'button', class: 'quiet' }, 'Sign out')
-  signOut.addEventListener('click', () => {
-    calls.signOut()
-    open()
-  })
-  slot('user').replaceChildren(...(calls.user === undefined ? [] : [calls.user, ' ', signOut]))
-  if (calls.user !== undefined) showMemberName().catch(() => undefined)
+function pageOf(session: Session): Page {
+  const isShown = (): boolean => session === sessions.current && !sessions.isPrompting
+  return {
+    session,
+    sessions,
+    calls: session.calls,
+    notify(text) {
+      if (!isShown()) return
+      slot('notice').textContent = text
+      clearTimeout(noticeTimer)
+      noticeTimer = setTimeout(() => slot('notice').replaceChildren(), NOTICE_MS)
+    },
+    go(address, isNew = true) {
+      if (!isShown()) return
+      if (location.hash !== address) closeDialogs()
+      // Avoids `location.hash`: if the page's URL contains a password, Firefox fires no event for
+      // the first change.
+      if (isNew && location.hash !== address) history.pushState(null, '', address)
+      else history.replaceState(null, '', address)
+      show()
+    },
+    whenReachable: (callback, signal) => reachability.whenReachable(callback, signal),
+  }
 }
 
-let noticeTimer: ReturnType<typeof setTimeout> | undefined
-const page: Page = {
-  calls,
-  notify(text) {
-    slot('notice').textContent = text
-    clearTimeout(noticeTimer)
-    noticeTimer = setTimeout(() => slot('notice').replaceChildren(), NOTICE_MS)
-  },
-  go(address, isNew = true) {
-    // Avoids `location.hash`: if the page's URL contains a password, Firefox fires no event for the
-    // first change.
-    if (isNew && location.hash !== address) history.pushState(null, '', address)
-    else history.replaceState(null, '', address)
-    show()
-  },
-  whenReachable: (callback, signal) => reachability.whenReachable(callback, signal),
+/** Discards all that the page shows, and renders it again for the current session. */
+function render(): void {
+  shown?.end.abort()
+  shown = undefined
+  closeDialogs()
+  for (const id of ['main', 'notice', 'user']) slot(id).replaceChildren()
+  if (page.session !== sessions.current) {
+    // The address can contain a key name of the previous user.
+    if (page.session.user !== undefined) {
+      history.replaceState(null, '', writeAddress(readAddress(location.hash).view))
+      rememberPrefix(undefined)
+    }
+    page = pageOf(sessions.current)
+  }
+  if (sessions.isPrompting) return
+  const { user, isSignedOut } = page.session
+  const quiet = { class: 'quiet' }
+  if (user !== undefined) slot('user').append(user, ' ', button('Sign out', signOut, quiet))
+  if (!isSignedOut) showMemberName().catch(() => undefined)
+  offerV2().catch(() => undefined)
+  show()
 }
 
-let shown: { readonly name: string; readonly view: View; readonly end: AbortController } | undefined
+async function signOut(): Promise<void> {
+  const warnings = page.session.warnings()
+  const isConfirmed =
+    warnings.length === 0 ||
+    (await showFormDialog({
+      title: 'Sign out and discard the unfinished work?',
+      text: warnings.map((warning) => h('p', {}, warning)),
+      action: 'Sign out',
+      isDangerous: true,
+    }))
+  if (isConfirmed) sessions.signOut()
+}
 
 /** Renders the view that the URL names. */
 function show(): void {
+  if (sessions.isPrompting) return
   const { view: name, parameters } = readAddress(location.hash)
   const create = VIEWS[name]
   if (create === undefined) {
@@ -184,24 +167,18 @@ function rememberPrefix(prefix: string | undefined): void {
   slot('watch').setAttribute('href', writeAddress('watch', { prefix }))
 }
 
-/** Recreates the view, because another user may see different data. */
-function open(): void {
-  shown?.end.abort()
-  shown = undefined
-  show()
-}
-
 /** Shows the name of the member that serves this page, if the user may read it. */
 async function showMemberName(): Promise<void> {
-  const { header, members = [] } = await calls.call<MemberListResponse>('cluster/member/list', {
-    linearizable: false,
-  })
+  const { header, members = [] } = await page.calls.call<MemberListResponse>(
+    'cluster/member/list',
+    { linearizable: false },
+  )
   slot('member').textContent = members.find(({ ID }) => ID === header.member_id)?.name ?? ''
 }
 
 /** Not every member serves the v2 API. */
 async function offerV2(): Promise<void> {
-  const { status } = await calls.page('v2/stats/self')
+  const { status } = await page.calls.page('v2/stats/self')
   slot('v2').hidden = status === 404
 }
 
@@ -209,9 +186,6 @@ slot('menu').addEventListener('click', ({ target }) => {
   // Browsers ignore a link to the current URL, so reload the view explicitly.
   if (target instanceof HTMLAnchorElement && target.hash === location.hash) show()
 })
-if (calls.user === undefined) showMemberName().catch(() => undefined)
-else showUser()
-offerV2().catch(() => undefined)
 for (const skip of document.querySelectorAll('.skip')) {
   skip.addEventListener('click', (event) => {
     // The URL fragment selects the view, so it cannot be used as an anchor.
@@ -221,10 +195,14 @@ for (const skip of document.querySelectorAll('.skip')) {
 }
 slot('shortcuts').addEventListener('click', () => void showShortcuts())
 listenForShortcuts()
+document.addEventListener(SIGN_IN_EVENT, () => void sessions.signIn())
 connectPreviewSwitch(slot('previews') as HTMLInputElement)
 // Reports the errors of event handlers that nothing awaits.
 window.addEventListener('unhandledrejection', (event) => {
   if (!isAborted(event.reason)) page.notify(messageOf(event.reason))
 })
-window.addEventListener('hashchange', show)
-show()
+window.addEventListener('hashchange', () => {
+  closeDialogs()
+  show()
+})
+render()

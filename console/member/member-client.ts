@@ -10,7 +10,7 @@ import {
   parseResponse,
   parseStreamLine,
 } from './responses.js'
-import type { Login, LoginStore } from './saved-login.js'
+import type { Login } from './saved-login.js'
 import type { WatchRequest } from './watch-socket.js'
 import { type Visibility, Watches } from './watches.js'
 
@@ -27,37 +27,33 @@ const FETCH_OPTIONS = { cache: 'no-store', credentials: 'same-origin' } as const
 /** A request or response body. */
 type Json = Readonly<Record<string, unknown>>
 
-interface MemberClientOptions {
+export interface MemberClientOptions {
   /** Ends with `/`; the APIs are below it. */
   readonly base: URL
-  /** Prompts for a user name and password; false = cancelled. Called once for all waiting calls. */
-  readonly signIn: () => Promise<boolean>
-  /** A user signed in or out. */
-  readonly onUser: () => void
-  readonly onReachable: (isReachable: boolean) => void
+  /** The user and the current token. Default: an anonymous user. */
+  readonly login?: () => Login | undefined
+  /** Aborts all calls and watches, including later ones. */
+  readonly signal?: AbortSignal
+  /** Resolves when the user has a new token, or `signal` has aborted. Default: calls just fail. */
+  readonly signIn?: (() => Promise<void>) | undefined
+  readonly onReachable?: (isReachable: boolean) => void
   /** Receives the revision in each response header. */
   readonly onRevision?: (revision: string) => void
   /** Explains why a request timed out; undefined = the member does not know. */
   readonly explainDelay?: () => Promise<string | undefined>
   readonly visibility?: Visibility
-  /** Keeps the login across reloads. Default: in memory only. */
-  readonly logins?: LoginStore
 }
 
+/** Makes the calls of one user. Another user needs another client. */
 export class MemberClient {
   readonly #options: MemberClientOptions
   readonly #watches: Watches
-  #login: Login | undefined
-  #signingIn: Promise<boolean> | undefined
-  /** The user cancelled the sign-in dialog, so polling calls must not open it again. */
-  #isDeclined = false
 
   constructor(options: MemberClientOptions) {
     this.#options = options
-    this.#login = options.logins?.load()
     this.#watches = new Watches({
       base: options.base,
-      token: () => this.#login?.token,
+      token: () => this.token,
       visibility: options.visibility,
       stream: (create_request, signal) => this.stream('watch', { create_request }, signal),
     })
@@ -65,53 +61,40 @@ export class MemberClient {
 
   /** The name of the user that has signed in. */
   get user(): string | undefined {
-    return this.#login?.user
+    return this.#options.login?.()?.user
   }
 
   /** The token of that user. */
   get token(): string | undefined {
-    return this.#login?.token
+    return this.#options.login?.()?.token
   }
 
   /** Rejects with the reason when the name or the password is wrong. */
-  async authenticate(name: string, password: string): Promise<void> {
+  async authenticate(name: string, password: string): Promise<Login> {
     const body = JSON.stringify({ name, password })
     const response = await this.#send('v3/auth/authenticate', { method: 'POST', body })
-    const text = await response.text()
+    const text = await textOf(response)
     if (!response.ok) {
       const failure = failureOf(response.status, text)
       if (!failure.message.endsWith('no password user')) throw failure
       throw new CallFailure('refused', noPasswordAdvice(name))
     }
-    this.#setLogin({ user: name, token: parseResponse<{ token?: string }>(text).token })
+    return { user: name, token: parseResponse<{ token?: string }>(text).token }
   }
 
-  signOut(): void {
-    this.#setLogin(undefined)
-  }
-
-  #setLogin(login: Login | undefined): void {
-    this.#login = login
-    this.#options.logins?.save(login)
-    this.#options.onUser()
-  }
-
-  /** Signs out and prompts for a sign-in. Concurrent callers share one dialog. */
-  signIn(): Promise<boolean> {
-    if (this.#signingIn !== undefined) return this.#signingIn
-    this.signOut()
-    this.#signingIn = this.#options.signIn().then((isSignedIn) => {
-      this.#isDeclined = !isSignedIn
-      this.#signingIn = undefined
-      return isSignedIn
-    })
-    return this.#signingIn
+  /** Prompts for a sign-in if that resolves `error`, and resolves after it. Otherwise, rethrows. */
+  async signInAfter(error: unknown): Promise<void> {
+    const { signIn, signal } = this.#options
+    signal?.throwIfAborted()
+    const needsUser = error instanceof CallFailure && error.kind === 'sign-in'
+    if (!needsUser || signIn === undefined) throw error
+    await signIn()
   }
 
   /** Calls a method of the gateway; `path` is what follows `/v3/`. */
   async call<Result>(path: string, body: Json = {}, signal?: AbortSignal): Promise<Result> {
     const response = await this.#authorized(path, body, signal)
-    const result = parseResponse<Result & { readonly header?: Header }>(await response.text())
+    const result = parseResponse<Result & { readonly header?: Header }>(await textOf(response))
     if (result.header?.revision !== undefined) this.#options.onRevision?.(result.header.revision)
     return result
   }
@@ -128,7 +111,7 @@ export class MemberClient {
   ): AsyncGenerator<Result, void, void> {
     const response = await this.#authorized(path, body, signal, true, credentials)
     let rest = ''
-    for await (const text of textsOf(response, signal)) {
+    for await (const text of textsOf(response, this.#scoped(signal))) {
       const lines = (rest + text).split('\n')
       rest = lines.pop() ?? ''
       for (const line of lines) if (line !== '') yield parseStreamLine<Result>(line)
@@ -140,13 +123,13 @@ export class MemberClient {
    * Yields watch responses until the watch ends or `signal` aborts. Any number of tabs may watch.
    */
   watch(request: WatchRequest, signal: AbortSignal): AsyncGenerator<WatchResponse, void, void> {
-    return this.#watches.watch(request, signal)
+    return this.#watches.watch(request, this.#scoped(signal))
   }
 
   /** Fetches `/metrics`. With authentication enabled, the series of tenants need the token. */
   metrics(signal?: AbortSignal): Promise<{ status: number; text: string }> {
     return this.page('metrics', signal, {
-      headers: { [CREDENTIALS_HEADER]: this.#login?.token ?? '' },
+      headers: { [CREDENTIALS_HEADER]: this.token ?? '' },
     })
   }
 
@@ -157,7 +140,7 @@ export class MemberClient {
     request: Readonly<{ method?: string; headers?: Record<string, string>; body?: string }> = {},
   ): Promise<{ status: number; text: string }> {
     const response = await this.#send(path, { ...request, signal: withTimeout(signal) })
-    return { status: response.status, text: await response.text() }
+    return { status: response.status, text: await textOf(response) }
   }
 
   async #authorized(
@@ -168,7 +151,7 @@ export class MemberClient {
     credentials?: string,
   ): Promise<Response> {
     for (;;) {
-      const token = this.#login?.token
+      const token = this.token
       const response = await this.#send(`v3/${path}`, {
         method: 'POST',
         body: JSON.stringify(body),
@@ -176,13 +159,11 @@ export class MemberClient {
         headers: { [CREDENTIALS_HEADER]: credentials ?? token ?? '' },
       })
       if (response.ok) return response
-      const failure = failureOf(response.status, await response.text())
+      const failure = failureOf(response.status, await textOf(response))
       if (failure.kind === 'late' && !NEED_NO_QUORUM.has(path)) throw await this.#explained(failure)
       if (failure.kind !== 'sign-in' || credentials !== undefined) throw failure
       // Another call may have signed in meanwhile.
-      if (token !== this.#login?.token) continue
-      if (this.#isDeclined || !(await this.signIn())) throw failure
-      signal?.throwIfAborted()
+      if (token === this.token || this.token === undefined) await this.signInAfter(failure)
     }
   }
 
@@ -193,16 +174,21 @@ export class MemberClient {
     return new CallFailure('late', `${reason} (${failure.message})`)
   }
 
+  #scoped(signal: AbortSignal | null | undefined): AbortSignal {
+    return AbortSignal.any([signal ?? [], this.#options.signal ?? []].flat())
+  }
+
   async #send(path: string, init: RequestInit): Promise<Response> {
+    const signal = this.#scoped(init.signal)
     try {
       const headers = { [CREDENTIALS_HEADER]: '', ...init.headers }
       const url = new URL(path, this.#options.base)
-      const response = await fetch(url, { ...init, headers, ...FETCH_OPTIONS })
-      this.#options.onReachable(![502, 504].includes(response.status))
+      const response = await fetch(url, { ...init, headers, signal, ...FETCH_OPTIONS })
+      this.#options.onReachable?.(![502, 504].includes(response.status))
       return response
     } catch (error) {
-      if (init.signal?.aborted === true && !isTimeout(init.signal.reason)) throw error
-      this.#options.onReachable(false)
+      if (signal.aborted && !isTimeout(signal.reason)) throw error
+      this.#options.onReachable?.(false)
       throw new CallFailure('unreachable', 'The member is not responding.')
     }
   }
@@ -220,6 +206,14 @@ function withTimeout(signal: AbortSignal | undefined): AbortSignal {
   return signal === undefined ? limit : AbortSignal.any([signal, limit])
 }
 
+const connectionLost = (): CallFailure =>
+  new CallFailure('unreachable', 'The connection to the member was lost.')
+
+const textOf = (response: Response): Promise<string> =>
+  response.text().catch((error: unknown) => {
+    throw error instanceof DOMException && error.name === 'AbortError' ? error : connectionLost()
+  })
+
 async function* textsOf(response: Response, signal: AbortSignal): AsyncGenerator<string> {
   if (response.body === null) return
   const reader = response.body.pipeThrough(new TextDecoderStream()).getReader()
@@ -231,7 +225,7 @@ async function* textsOf(response: Response, signal: AbortSignal): AsyncGenerator
     }
   } catch (error) {
     if (signal.aborted) throw error
-    throw new CallFailure('unreachable', 'The connection to the member was lost.')
+    throw connectionLost()
   } finally {
     void reader.cancel().catch(() => undefined)
   }

@@ -21,6 +21,8 @@ export interface FormDialogOptions {
   readonly isNotice?: boolean
   /** The action cannot be undone. */
   readonly isDangerous?: boolean
+  /** `closeDialogs` leaves the dialog open. */
+  readonly outlivesView?: boolean
   /** If it rejects, the dialog shows the error and stays open. */
   readonly submit?: (values: Readonly<Record<string, string>>) => Promise<unknown>
 }
@@ -44,11 +46,21 @@ function control(field: FormField, id: string): HTMLElement {
 }
 
 let dialogCount = 0
+/** For each dialog that belongs to the current view, the function that removes it. */
+const closers = new Set<() => void>()
 
-/** Shows a modal form. Resolves to true after a successful submit, to false on Escape or Cancel. */
+/** Closes the dialogs of a view that is about to change. */
+export function closeDialogs(): void {
+  for (const close of closers) close()
+}
+
+/**
+ * Shows a modal form. Resolves to true after a successful submit, and to false on Escape, Cancel or
+ * `closeDialogs`. Rejects if a submit fails after `closeDialogs`, because nothing shows that error.
+ */
 export function showFormDialog(dialogOptions: FormDialogOptions): Promise<boolean> {
   const { title, text = [], fields = [], action, submit } = dialogOptions
-  const { isDangerous = false, isNotice = false } = dialogOptions
+  const { isDangerous = false, isNotice = false, outlivesView = false } = dialogOptions
   const prefix = `dialog-${++dialogCount}`
   const failure = h('p', { class: 'failure', role: 'alert', hidden: true })
   const confirm = h('button', { class: isDangerous ? 'danger' : 'primary' }, action)
@@ -74,7 +86,7 @@ export function showFormDialog(dialogOptions: FormDialogOptions): Promise<boolea
   )
   const dialog: HTMLDialogElement = h('dialog', { 'aria-labelledby': prefix }, form)
   document.body.append(dialog)
-  return new Promise((resolve) => {
+  return new Promise((resolve, reject) => {
     /** Closing the dialog does not stop a running action, so its outcome must still be reported. */
     let isSubmitting = false
     const setSubmitting = (value: boolean): void => {
@@ -82,11 +94,16 @@ export function showFormDialog(dialogOptions: FormDialogOptions): Promise<boolea
       confirm.disabled = value
       cancel.disabled = value
     }
-    const finish = (isDone: boolean): void => {
+    const remove = (): void => {
+      closers.delete(remove)
       dialog.close()
       dialog.remove()
+    }
+    const finish = (isDone: boolean): void => {
+      remove()
       resolve(isDone)
     }
+    if (!outlivesView) closers.add(remove)
     dialog.addEventListener('close', () => {
       if (!isSubmitting && !dialog.open) finish(false)
     })
@@ -98,6 +115,10 @@ export function showFormDialog(dialogOptions: FormDialogOptions): Promise<boolea
       Promise.resolve(submit?.(Object.fromEntries(given) as Record<string, string>)).then(
         () => finish(true),
         (error: unknown) => {
+          if (!dialog.isConnected) {
+            reject(error)
+            return
+          }
           setSubmitting(false)
           if (!dialog.open) dialog.showModal()
           failure.textContent = error instanceof Error ? error.message : String(error)

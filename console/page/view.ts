@@ -1,11 +1,16 @@
 import type { ByteString } from '../data/byte-string.js'
 import { CallFailure, type MemberClient } from '../member/member-client.js'
 import { button, type Child, h, present } from './elements.js'
+import type { Session } from './session.js'
+import type { Sessions } from './sessions.js'
 
 export type Parameters = Readonly<Record<string, ByteString>>
 
-/** The services shared by all views. */
+/** The services shared by all views of one session. They do nothing once it has ended. */
 export interface Page {
+  readonly session: Session
+  readonly sessions: Pick<Sessions, 'signOut' | 'authenticate'>
+  /** The session's client. */
   readonly calls: MemberClient
   /** Briefly shows a notification. */
   notify(text: string): void
@@ -43,26 +48,28 @@ const HINTS: Readonly<Record<CallFailure['kind'], string>> = {
   refused: '',
 }
 
-/** Shows an error in place of content that failed to load. */
+/** The event with which an element asks the page to prompt for a sign-in. */
+export const SIGN_IN_EVENT = 'sign-in'
+
+/** Shows an error in place of content that failed to load, with a button for the next step. */
 export function failureBox(error: unknown, retry?: () => unknown): HTMLElement {
   const kind = error instanceof CallFailure ? error.kind : 'refused'
+  const attributes = { class: 'state failure', role: 'alert' }
+  if (kind === 'sign-in') {
+    const signIn = button('Sign in', () => document.dispatchEvent(new Event(SIGN_IN_EVENT)))
+    return h('div', attributes, h('p', {}, HINTS[kind]), signIn)
+  }
   return h(
     'div',
-    { class: 'state failure', role: 'alert' },
+    attributes,
     h('p', {}, messageOf(error)),
     HINTS[kind] !== '' && h('p', {}, HINTS[kind]),
-    retry !== undefined && button(kind === 'sign-in' ? 'Sign in' : 'Try again', retry),
+    retry !== undefined && button('Try again', retry),
   )
 }
 
 export const emptyBox = (...children: readonly Child[]): HTMLElement =>
   h('div', { class: 'state' }, ...children)
-
-/** Retries, after a sign-in if the error requires one. */
-async function retry(page: Page, error: unknown, again: () => void): Promise<void> {
-  const needsUser = error instanceof CallFailure && error.kind === 'sign-in'
-  if (!needsUser || (await page.calls.signIn())) again()
-}
 
 /** The delay before the loading indicator appears. */
 const LOADING_DELAY_MS = 250
@@ -85,7 +92,7 @@ export async function fill(options: FillOptions): Promise<void> {
   } catch (error) {
     if (signal.aborted || isAborted(error)) return
     const again = (): void => void fill(options)
-    region.replaceChildren(failureBox(error, () => retry(page, error, again)))
+    region.replaceChildren(failureBox(error, again))
     if (error instanceof CallFailure && error.kind === 'unreachable')
       page.whenReachable(again, signal)
   } finally {

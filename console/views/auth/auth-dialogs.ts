@@ -50,7 +50,7 @@ export function authDialogs({ page, state, onDone }: AuthDialogsOptions) {
       await calls.call('auth/user/grant', { user: ROOT, role: ROOT })
     }
     await calls.call('auth/enable')
-    if (password !== '') await calls.authenticate(ROOT, password)
+    if (password !== '') await page.sessions.authenticate(ROOT, password)
   }
 
   return {
@@ -87,7 +87,7 @@ export function authDialogs({ page, state, onDone }: AuthDialogsOptions) {
         isDangerous: true,
         submit: async () => {
           await calls.call('auth/disable')
-          calls.signOut()
+          page.sessions.signOut()
         },
       }),
     addUser: () =>

@@ -68,11 +68,9 @@ export function createChartsView({ page, signal }: ViewOptions): View {
       if (signal.aborted || isAborted(error)) return
       // The banner reports the outage. Keep the known data and advance the time axis.
       if (error instanceof CallFailure && error.kind === 'unreachable' && !body.hidden) draw()
-      else failure.replaceChildren(failureBox(error, signInFor(error)))
+      else failure.replaceChildren(failureBox(error))
     }
   })
-  const signInFor = (error: unknown): (() => unknown) | undefined =>
-    error instanceof CallFailure && error.kind === 'sign-in' ? () => calls.signIn() : undefined
   const title = h('h1', {}, 'Charts of the last hour')
   return { element: h('div', {}, title, failure, missing, body), show: () => undefined }
 }

@@ -56,11 +56,6 @@ export function createClusterView({ page, signal }: ViewOptions): View {
     ])
     patch(tenants, present([tenantsCard(state.metrics)]))
   }
-  /** Only a sign-in needs a button: the next poll retries other failures. */
-  const signInBox = (error: unknown): HTMLElement => {
-    const needsUser = error instanceof CallFailure && error.kind === 'sign-in'
-    return failureBox(error, needsUser ? () => page.calls.signIn() : undefined)
-  }
   const refresh = async (): Promise<void> => {
     try {
       draw(await readCluster(page.calls, signal))
@@ -70,7 +65,7 @@ export function createClusterView({ page, signal }: ViewOptions): View {
       const stale = `The data below is from ${drawnAt}, and may be out of date.`
       const isGone = error instanceof CallFailure && error.kind === 'unreachable'
       const boxes = [
-        (!isGone || body.hidden === true) && signInBox(error),
+        (!isGone || body.hidden === true) && failureBox(error),
         !body.hidden && h('p', { class: 'state weak' }, stale),
       ]
       patch(summary, present(boxes))

@@ -1,10 +1,10 @@
-/** Unsaved edits. They survive navigation to another key, but not a reload. */
 import { type ByteString, fromBase64 } from '../../data/byte-string.js'
 import { type EditFormat, editedText, editFormatOf } from '../../data/values/edited-text.js'
 import { editorLanguageOf } from '../../data/values/editor-language.js'
 import type { EditorLanguage } from '../../editor/syntax-problem.js'
 import type { KeyValue } from '../../member/messages.js'
 
+/** An unsaved edit. */
 export interface Draft {
   readonly form: EditFormat
   readonly text: string
@@ -12,11 +12,6 @@ export interface Draft {
   /** The version of the key on which the edit is based. */
   readonly base: KeyValue
 }
-
-export const drafts = new Map<ByteString, Draft>()
-addEventListener('beforeunload', (event) => {
-  if (drafts.size > 0) event.preventDefault()
-})
 
 /** A draft that replaces `base` and starts with `value`. */
 export function newDraft(base: KeyValue, value: ByteString): Draft {

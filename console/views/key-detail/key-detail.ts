@@ -14,7 +14,7 @@ import { showFormDialog } from '../../page/form-dialog.js'
 import { patch } from '../../page/patch.js'
 import { emptyBox, fill, messageOf, type ViewOptions } from '../../page/view.js'
 import { pinButton } from '../keys/bookmarks-box.js'
-import { type Draft, drafts, newDraft } from './drafts.js'
+import { type Draft, newDraft } from './drafts.js'
 import { KeyEditor } from './key-editor.js'
 import { keyHistoryBox } from './key-history-box.js'
 import { ownershipNote, restoreWhole } from './kubernetes-owned-box.js'
@@ -77,7 +77,7 @@ export class KeyDetail {
         this.#historyTab,
       ),
       isLive && this.#editButton,
-      pinButton(key, options.onPin),
+      pinButton(page.session, key, options.onPin),
       button('Duplicate…', () => options.onCopy(fromBase64(this.#current?.value))),
       isLive && button('Delete…', () => this.#delete(), { class: 'danger' }),
     )
@@ -134,8 +134,8 @@ export class KeyDetail {
     this.#isLoaded = true
     this.#current = current
     this.#showMetadata()
-    const { key, revision } = this.#options
-    const draft = isFirst && revision === undefined ? drafts.get(key) : undefined
+    const { page, key, revision } = this.#options
+    const draft = isFirst && revision === undefined ? page.session.drafts.get(key) : undefined
     if (draft !== undefined) this.#edit(draft)
     else if (this.#editing !== undefined) this.#editing.editor.showCurrent(current)
     else if (current === undefined || !hasExisted) this.#showTab('value')
@@ -209,7 +209,8 @@ export class KeyDetail {
   #editCurrent(): void {
     const current = this.#current
     if (current === undefined) return
-    this.#edit(drafts.get(this.#options.key) ?? newDraft(current, fromBase64(current.value)))
+    const { page, key } = this.#options
+    this.#edit(page.session.drafts.get(key) ?? newDraft(current, fromBase64(current.value)))
   }
 
   #edit(draft: Draft): void {

@@ -10,7 +10,7 @@ import type { KeyValue } from '../../member/messages.js'
 import { button, type Child, h, labelled, present } from '../../page/elements.js'
 import { messageOf, type ViewOptions } from '../../page/view.js'
 import { diffBox } from './diff-box.js'
-import { type Draft, drafts, newDraft } from './drafts.js'
+import { type Draft, newDraft } from './drafts.js'
 import { loadEditor } from './load-editor.js'
 
 const LANGUAGE_NAMES: Readonly<Record<EditorLanguage, string>> = {
@@ -68,7 +68,7 @@ export class KeyEditor {
   constructor(options: KeyEditorOptions) {
     this.#options = options
     this.#draft = options.draft
-    drafts.set(options.key, options.draft)
+    options.page.session.drafts.set(options.key, options.draft)
     const parts = [this.#concurrentChange, this.#slot, this.#validation, this.#tools, this.#review]
     this.element = h('section', { class: 'editor' }, ...parts)
     void this.#load()
@@ -109,7 +109,7 @@ export class KeyEditor {
 
   #update(change: Partial<Draft>): void {
     this.#draft = { ...this.#draft, ...change }
-    drafts.set(this.#options.key, this.#draft)
+    this.#options.page.session.drafts.set(this.#options.key, this.#draft)
     this.#show(undefined)
   }
 
@@ -240,7 +240,7 @@ export class KeyEditor {
   }
 
   #end(): void {
-    drafts.delete(this.#options.key)
+    this.#options.page.session.drafts.delete(this.#options.key)
     this.#options.onDone()
   }
 }

@@ -1,18 +1,14 @@
 import { writeAddress } from '../../data/address.js'
 import type { ByteString } from '../../data/byte-string.js'
-import { KeyBookmarks } from '../../data/keys/key-bookmarks.js'
 import { nameOfKey } from '../../data/keys/key-name.js'
 import { button, h, link } from '../../page/elements.js'
-
-/** Wraps `localStorage`, because even accessing that global can throw. */
-export const storage = {
-  getItem: (name: string): string | null => localStorage.getItem(name),
-  setItem: (name: string, value: string): void => localStorage.setItem(name, value),
-}
-export const keyBookmarks = new KeyBookmarks(storage, location.pathname)
+import type { Session } from '../../page/session.js'
 
 /** Links to the pinned and the recently viewed keys. */
-export function bookmarksBox(): { readonly element: HTMLElement; refresh(): void } {
+export function bookmarksBox({ bookmarks, isSignedOut }: Session): {
+  readonly element: HTMLElement
+  refresh(): void
+} {
   const lists = h('div')
   const element = h(
     'details',
@@ -32,10 +28,11 @@ export function bookmarksBox(): { readonly element: HTMLElement; refresh(): void
           ),
         ]
   const refresh = (): void => {
-    const { pinned, recent } = keyBookmarks.read()
+    if (isSignedOut) return
+    const { pinned, recent } = bookmarks.read()
     element.hidden = pinned.length + recent.length === 0
     const clearButton = button('Clear recent keys', () => {
-      keyBookmarks.clearRecent()
+      bookmarks.clearRecent()
       refresh()
     })
     lists.replaceChildren(
@@ -49,17 +46,21 @@ export function bookmarksBox(): { readonly element: HTMLElement; refresh(): void
 }
 
 /** Pins a key, or removes its pin. */
-export function pinButton(key: ByteString, onChange: () => void): HTMLButtonElement {
+export function pinButton(
+  { bookmarks }: Session,
+  key: ByteString,
+  onChange: () => void,
+): HTMLButtonElement {
   const pin = button(
     'Pin',
     () => {
-      keyBookmarks.togglePin(key)
+      bookmarks.togglePin(key)
       show()
       onChange()
     },
     { 'aria-keyshortcuts': 'p' },
   )
-  const show = (): void => pin.setAttribute('aria-pressed', String(keyBookmarks.isPinned(key)))
+  const show = (): void => pin.setAttribute('aria-pressed', String(bookmarks.isPinned(key)))
   show()
   return pin
 }

@@ -3,8 +3,8 @@ import { exactnessText, momentText, revisionAt } from '../../data/keys/past-revi
 import { lastTimeOfDay, RevisionTimes } from '../../data/keys/revision-times.js'
 import { KeyReader } from '../../member/key-reader.js'
 import { readRevisionObservations } from '../../member/overview-reader.js'
+import { storage } from '../../page/browser-storage.js'
 import type { ViewOptions } from '../../page/view.js'
-import { storage } from './bookmarks-box.js'
 import type { KeyLocation } from './key-search.js'
 
 export const SEPARATOR = '/'

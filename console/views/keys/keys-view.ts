@@ -6,7 +6,7 @@ import { KeyReader } from '../../member/key-reader.js'
 import { button, h, link } from '../../page/elements.js'
 import type { Parameters, View, ViewOptions } from '../../page/view.js'
 import { KeyDetail } from '../key-detail/key-detail.js'
-import { bookmarksBox, keyBookmarks } from './bookmarks-box.js'
+import { bookmarksBox } from './bookmarks-box.js'
 import { createKey } from './key-dialogs.js'
 import {
   addressOfLocation,
@@ -132,7 +132,7 @@ export function createKeysView(options: ViewOptions): View {
       detail.replaceChildren(h('p', { class: 'state' }, 'Select a key to see its value.'))
       return
     }
-    keyBookmarks.visit(key)
+    page.session.bookmarks.visit(key)
     bookmarks.refresh()
     const onCopy = (value: ByteString): void => void create({ key, value })
     detail.replaceChildren(
@@ -186,7 +186,7 @@ export function createKeysView(options: ViewOptions): View {
     const within = searched === 'names' ? undefined : searched
     page.go(writeAddress('keys', { prefix, by, rev, own, find: fromText(text), in: within, sort }))
   })
-  const bookmarks = bookmarksBox()
+  const bookmarks = bookmarksBox(page.session)
   const newKey = button('New key…', () => create({ key: shown.prefix ?? '' }), {
     class: 'primary',
     'aria-keyshortcuts': 'n',

@@ -119,12 +119,11 @@ async function follow(watch: Watch, first: string | undefined): Promise<void> {
     if (error instanceof CallFailure && error.kind === 'unreachable') {
       setStatus('The connection was lost. The watch resumes when the member responds again.')
       page.whenReachable(() => void follow(watch, from), signal)
-    } else if (error instanceof CallFailure && error.kind === 'sign-in' && (await calls.signIn())) {
-      void follow(watch, from)
-    } else {
-      setStatus('')
-      list.fail(error)
+      return
     }
+    setStatus('')
+    // A sign-in creates the view again.
+    await calls.signInAfter(error).catch(() => list.fail(failureBox(error)))
   }
 }
 
@@ -168,8 +167,8 @@ class EventList {
     this.#region.querySelector('.failure')?.remove()
   }
 
-  fail(error: unknown): void {
-    this.#region.prepend(failureBox(error))
+  fail(box: HTMLElement): void {
+    this.#region.prepend(box)
   }
 
   /** Renders at most once per frame, however fast events arrive. */

@@ -4,6 +4,7 @@ import { countText, durationText } from '../../data/format-numbers.js'
 import { V2Keys, type V2Node } from '../../member/v2-keys.js'
 import { button, fact, h, link, row, table, withColumnNames } from '../../page/elements.js'
 import { showFormDialog } from '../../page/form-dialog.js'
+import type { Session } from '../../page/session.js'
 import { emptyBox, fill, type View, type ViewOptions } from '../../page/view.js'
 import { valueBox } from '../key-detail/value-box.js'
 import { isEditable, partsOf, v2Dialogs } from './v2-dialogs.js'
@@ -17,11 +18,9 @@ type Dialogs = ReturnType<typeof v2Dialogs>
 const address = (path: string): string => writeAddress('v2', { path: fromText(path) })
 
 /** Outlives the view, so that the v2 user stays signed in. */
-let shared: V2Keys | undefined
-
-function keysOf({ page }: ViewOptions): V2Keys {
-  shared ??= new V2Keys({
-    calls: page.calls,
+function createKeys({ calls }: Session): V2Keys {
+  return new V2Keys({
+    calls,
     signIn: (submit) =>
       showFormDialog({
         title: 'Sign in to the v2 API',
@@ -34,13 +33,12 @@ function keysOf({ page }: ViewOptions): V2Keys {
         submit: ({ name = '', password = '' }) => submit(name, password),
       }),
   })
-  return shared
 }
 
 /** Browses the keys of the v2 API, directory by directory. */
 export function createV2View(options: ViewOptions): View {
   const { page, signal } = options
-  const keys = keysOf(options)
+  const keys = page.session.own(createKeys)
   const region = h('section', { class: 'card' })
   const crumbs = h('nav', { class: 'crumbs', 'aria-label': 'Parent directories' })
   const dialogs = v2Dialogs({ page, keys, onDone: (path) => page.go(address(path)) })

@@ -9,9 +9,6 @@ afterEach(() => vi.unstubAllGlobals())
 
 const calls = new MemberClient({
   base: new URL('http://127.0.0.1/etcd/'),
-  signIn: async () => false,
-  onUser: () => undefined,
-  onReachable: () => undefined,
 })
 const answerWith = (status: number, text: string) =>
   vi.stubGlobal('fetch', async () => new Response(text, { status }))
@@ -32,9 +29,6 @@ test('a timeout is reported with its likely cause', async () => {
   const message = 'etcdserver: request timed out'
   const asked = new MemberClient({
     base: new URL('http://127.0.0.1/'),
-    signIn: async () => false,
-    onUser: () => undefined,
-    onReachable: () => undefined,
     explainDelay: async () => 'Start m2 again.',
   })
   answerWith(503, JSON.stringify({ code: 14, message }))

@@ -1,0 +1,30 @@
+import { h } from './elements.js'
+import { showFormDialog } from './form-dialog.js'
+import type { Session } from './session.js'
+
+const NEEDS_USER =
+  'Authentication is enabled on this cluster. Sign in as a user that has a password; a client certificate alone cannot sign in.'
+
+/** Prompts for a user name and password, to replace or continue `session`. False = cancelled. */
+export function showSignInDialog(
+  session: Session,
+  authenticate: (name: string, password: string) => Promise<void>,
+): Promise<boolean> {
+  const { user } = session
+  const ended = `The session of ${user} has ended: its token expired, or the user was changed.`
+  const hasWork = user !== undefined && session.warnings().length > 0
+  return showFormDialog({
+    title: 'Sign in',
+    text: [
+      h('p', {}, user === undefined ? NEEDS_USER : ended),
+      hasWork && h('p', {}, `Sign in as ${user} again to continue the unfinished work.`),
+    ],
+    fields: [
+      { name: 'name', label: 'User' },
+      { name: 'password', label: 'Password', type: 'password', isOptional: true },
+    ],
+    action: 'Sign in',
+    outlivesView: true,
+    submit: ({ name = '', password = '' }) => authenticate(name, password),
+  })
+}
