@@ -333,5 +333,5 @@ test('a large result is written in chunks', async () => {
   const environment = { ETCDCTL_ENDPOINTS: member.url }
   await runEtcdctl(['get', 'p', '--prefix', '--print-value-only'], { console, environment })
   expect(console.stdout).toBe(`${value}\n`.repeat(5))
-  expect(parts).toEqual([100_002, 100_002, 50_001])
+  expect(parts).toEqual(Array(5).fill(50_001))
 })
