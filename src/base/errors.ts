@@ -148,7 +148,7 @@ export const errors = {
    */
   RESPONSE_LOST: permanent('etcdserver: the request was applied, but its response was lost', 15),
   /** Not an etcd error. A snapshot of etcd has no v2 data. */
-  SNAPSHOT_NEEDS_ROOT: permanent(
+  V2_ROOT_NEEDED: permanent(
     'etcdserver: permission denied: a snapshot contains the v2 data, which v2 authentication ' +
       "protects; pass a v2 user with the root role to --user of this server's etcdctl, or enable " +
       'v3 authentication',

@@ -23,7 +23,7 @@ const BESIDE_THE_TABLE: readonly ErrorCode[] = [
   'DISK_FULL',
   'INVITE_MEMBER_ALIVE',
   'RESPONSE_LOST',
-  'SNAPSHOT_NEEDS_ROOT',
+  'V2_ROOT_NEEDED',
 ]
 
 /** Statuses that differ from the table of etcd 3.7. */

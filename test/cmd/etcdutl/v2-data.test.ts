@@ -214,7 +214,7 @@ test('with only v2 authentication, a snapshot and hidden keys need a v2 root use
       const { code, stderr } = await save(etcd, 'denied.db', `--user=${user}`)
       expect([code, stderr], user).toEqual([
         5,
-        expect.stringContaining(errors.SNAPSHOT_NEEDS_ROOT.message),
+        expect.stringContaining(errors.V2_ROOT_NEEDED.message),
       ])
     }
     expect(await save(etcd, 'protected.db', '--user=root:pw')).toMatchObject({ code: 0 })

@@ -9,9 +9,9 @@ import type { Encodable } from '../../../wire/codec.js'
 import * as rpc from '../../../wire/rpc.js'
 import { Writer } from '../../../wire/writer.js'
 import { adminStreamCheck } from '../auth/admin-stream.js'
+import { authorizeV2Data, type PermissionCheck } from '../auth/v2-root.js'
 import { failureOf, type ServiceContext, serverStream } from '../method.js'
 import { BackendScans } from './backend-scans.js'
-import { authorizeV2Data, type PermissionCheck } from './v2-permission.js'
 
 type Call = StreamCall<Encodable<typeof rpc.SnapshotResponse>>
 

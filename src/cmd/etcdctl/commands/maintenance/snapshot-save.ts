@@ -76,7 +76,7 @@ async function* responsesOf(
     yield* call(options)
   } catch (error) {
     const { user, password } = await session.settings()
-    if (hasBegun || user === undefined || ClientError.from(error).code !== 'SNAPSHOT_NEEDS_ROOT')
+    if (hasBegun || user === undefined || ClientError.from(error).code !== 'V2_ROOT_NEEDED')
       throw error
     const token = `Basic ${Buffer.from(`${user}:${password}`).toString('base64')}`
     yield* call({ ...options, metadata: { token } })

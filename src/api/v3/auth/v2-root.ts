@@ -12,8 +12,8 @@ import { parseBasicAuth } from '../../../net/http1/request/basic-auth.js'
 import { setTimeout } from '../../../platform/timers.js'
 import type { CheckOutcome } from '../../../ports/passwords.js'
 import type { CallContext } from '../../../ports/rpc.js'
-import { tokenOf } from '../auth/identity.js'
 import type { ServiceContext } from '../service-context.js'
+import { tokenOf } from './identity.js'
 
 /** Returns the error that rejects or ends the call, or undefined. */
 export type PermissionCheck = () => ErrorCode | undefined
@@ -29,7 +29,7 @@ export function authorizeV2Data(
 ): void {
   const isProtected = (): boolean =>
     !member.auth.isEnabled && member.state.v2.peek(AUTH_ENABLED_PATH)?.trim() === 'true'
-  const anonymous: PermissionCheck = () => (isProtected() ? 'SNAPSHOT_NEEDS_ROOT' : undefined)
+  const anonymous: PermissionCheck = () => (isProtected() ? 'V2_ROOT_NEEDED' : undefined)
   const credentials = isProtected() ? parseBasicAuth(tokenOf(call) ?? '') : undefined
   if (credentials === undefined) {
     done(anonymous)
