@@ -147,11 +147,11 @@ export const errors = {
    * status is not INTERNAL, after which npm's `etcd3` repeats any request.
    */
   RESPONSE_LOST: permanent('etcdserver: the request was applied, but its response was lost', 15),
-  /** Not an etcd error. A snapshot of etcd has no v2 data. */
+  /** Not an etcd error. In etcd, v2 authentication protects no v3 call. */
   V2_ROOT_NEEDED: permanent(
-    'etcdserver: permission denied: a snapshot contains the v2 data, which v2 authentication ' +
-      "protects; pass a v2 user with the root role to --user of this server's etcdctl, or enable " +
-      'v3 authentication',
+    'etcdserver: permission denied: this call gives access to the v2 data, which v2 ' +
+      "authentication protects; pass a v2 user with the root role to --user of this server's " +
+      'etcdctl, or enable v3 authentication by starting a member with ETCD_ROOT_PASSWORD',
     7,
   ),
   /** The backend, the disk or a peer failed in a way for which etcd has no message. */

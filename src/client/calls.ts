@@ -23,7 +23,7 @@ import { isLocalCall } from './local-calls.js'
 import { METHODS } from './methods.js'
 import { isTransient, recoveryOf } from './recovery.js'
 import { ATTEMPTS_MAX, backoffBefore, isIdempotent, isSafeToRetry } from './retry-policy.js'
-import { Tokens, type User } from './tokens.js'
+import { Tokens, type User, v2Token } from './tokens.js'
 
 const TOKEN_CHECK_TIMEOUT_MS = 5000
 
@@ -108,7 +108,7 @@ export class Calls {
     if (this.#tokens !== undefined) await this.#logIn(isLocal, options)
     const deadline = deadlineOf(options)
     const { untilMs, signal } = deadline
-    const { network } = this.#options
+    const { network, user } = this.#options
     const isRepeatable = options.isIdempotent ?? isIdempotent(method.path, request)
     for (let attempt = 0; ; attempt += 1) {
       const servers = this.endpointCount
@@ -129,6 +129,10 @@ export class Calls {
       } catch (thrown) {
         const error = ClientError.from(thrown)
         if (error.isUnsent) sent.attempts = sentBefore
+        if (error.code === 'V2_ROOT_NEEDED' && user && options.metadata?.token === undefined) {
+          const metadata = { ...options.metadata, token: v2Token(user) }
+          return this.#unary(method, request, { ...options, metadata }, sent)
+        }
         this.#report(method.path, attempt, error, signal)
         // The missing user may be the user that the request names. Another login cannot change
         // that.

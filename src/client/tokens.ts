@@ -19,6 +19,10 @@ const SIMPLE_TOKEN = /^\w+\.\d+$/
 /** The errors for a call without a token, if the server takes the user from a certificate. */
 const DENIALS: readonly string[] = [errors.PERMISSION_DENIED.message, errors.USER_NOT_FOUND.message]
 
+/** The token of a v2 user, for a call that has failed with `V2_ROOT_NEEDED`. */
+export const v2Token = ({ name, password }: User): string =>
+  `Basic ${Buffer.from(`${name}:${password}`).toString('base64')}`
+
 /** A user's auth token. It is fetched on first use, and again when a server rejects it. */
 export class Tokens {
   readonly #authenticate: () => Promise<string>

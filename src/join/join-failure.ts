@@ -44,6 +44,10 @@ const WRONG_LOGIN_MESSAGES: Readonly<Record<CredentialKind, string>> = {
   user: 'the cluster does not know the user of --join-user, or the password is wrong',
 }
 
+const V2_ROOT =
+  'v2 authentication is enabled, so joining needs --join-user and --join-password of a v2 user ' +
+  'with the role root'
+
 /** Transient errors, reworded to say what the member is waiting for. */
 const TRANSIENT: ReadonlyMap<string, string> = new Map([
   [
@@ -70,6 +74,7 @@ export function failureOfCall(error: ClientError, credentialKind: CredentialKind
     return new JoinFailure('refuse', UNAUTHORIZED_MESSAGES[credentialKind], error)
   if (WRONG_LOGIN.has(message))
     return new JoinFailure('refuse', WRONG_LOGIN_MESSAGES[credentialKind], error)
+  if (message === errors.V2_ROOT_NEEDED.message) return new JoinFailure('refuse', V2_ROOT, error)
   if (PERMANENT.has(message)) return new JoinFailure('refuse', message, error)
   // This prefix, which follows Go's client, obscures why the connection failed.
   const reason = message.replace(/^latest balancer error: /, '')

@@ -44,7 +44,7 @@ describe('the catalogue', () => {
   test('has unique messages and valid gRPC status codes', () => {
     expect(new Set(catalogue.map(([, { message }]) => message)).size).toBe(catalogue.length)
     for (const [code, { grpc, message }] of catalogue) {
-      expect(code).toMatch(/^[A-Z][A-Z_]+$/)
+      expect(code).toMatch(/^[A-Z][A-Z0-9_]+$/)
       expect(GRPC_CODES[grpc]).toBeDefined()
       expect(grpc).toBeGreaterThan(0)
       if (!BESIDE_THE_TABLE.includes(code)) expect(message).toMatch(/^etcdserver: /)

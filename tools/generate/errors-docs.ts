@@ -20,8 +20,8 @@ const V3 = `A client receives the message and the gRPC status. The messages in t
 
 /** The errors that etcd does not have, each with its cause. */
 const NOT_IN_ETCD: Readonly<Partial<Record<ErrorCode, string>>> = {
-  SNAPSHOT_NEEDS_ROOT:
-    'Only v2 authentication is enabled, and the caller of [`snapshot save`](../operate/backup-restore.md#save-a-snapshot) is not a v2 user with the root role.',
+  V2_ROOT_NEEDED:
+    'Only v2 authentication is enabled, and the call [needs a v2 user with the root role](../operate/authentication.md#v2-api-authentication).',
   TOO_MANY_COMPARED_KEYS:
     'The range comparisons of a write transaction cover [too many keys](limits.md#request-and-storage-limits). Nothing was changed.',
   TENANT_LIMIT:

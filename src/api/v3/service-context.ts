@@ -35,6 +35,8 @@ export interface ServiceContext {
   readonly fullDiskGate?: FullDiskGate | undefined
   /** Default: a shutdown does not end the Lock and Campaign calls. */
   readonly queuedCalls?: QueuedCalls | undefined
+  /** Whether clients are not served yet, so that every call is the server's own. Default: no. */
+  readonly isStarting?: () => boolean
   readonly log?: Log
   /** Called when a client's defragmentation starts and when it ends. */
   readonly onDefragment?: (isRunning: boolean) => void

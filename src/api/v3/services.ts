@@ -1,6 +1,7 @@
 import { MemoryChannel } from '../../net/grpc/memory-channel.js'
 import type { RpcMethod } from '../../ports/rpc.js'
 import { authMethods } from './auth/auth-service.js'
+import { guardV2Data } from './auth/v2-root.js'
 import { ClientVersionCounts } from './client-version-counts.js'
 import { clusterMethods } from './cluster/cluster-service.js'
 import { electionMethods } from './concurrency/election-service.js'
@@ -29,7 +30,7 @@ export function serviceMethods(context: ServiceContext, guard: LeaderGuard): rea
     ...authMethods(context),
     ...lockMethods(context, waiterChannel),
     ...electionMethods(context, guard, channel, waiterChannel),
-  ]
+  ].map((method) => guardV2Data(context, method))
 }
 
 /**

@@ -45,6 +45,7 @@ interface V3Parts {
   readonly movableStreams: MovableStreams | undefined
   readonly fullDiskGate: FullDiskGate | undefined
   readonly queuedCalls: QueuedCalls
+  readonly isStarting: () => boolean
   readonly onError: (error: unknown) => void
 }
 
@@ -68,6 +69,7 @@ export function v3Methods(parts: V3Parts): readonly RpcMethod[] {
     movableStreams: parts.movableStreams,
     fullDiskGate: parts.fullDiskGate,
     queuedCalls: parts.queuedCalls,
+    isStarting: parts.isStarting,
     onError: parts.onError,
     ...(config.stopGrpcOnDefragmentation ? { onDefragment } : {}),
   }

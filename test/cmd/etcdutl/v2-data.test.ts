@@ -251,7 +251,7 @@ test('with only v2 authentication, a snapshot and hidden keys need a v2 root use
     'still-protected',
     async (etcd) => {
       await expectProtected(etcd)
-      const operator = new Operator(['--endpoints', etcd.clientUrl])
+      const operator = new Operator(['--endpoints', etcd.clientUrl, '--user=root:pw'])
       await operator.ctl('user', 'add', 'root:v3')
       await operator.ctl('auth', 'enable')
       expect(await save(etcd, 'v3.db', '--user=root:v3')).toMatchObject({ code: 0 })

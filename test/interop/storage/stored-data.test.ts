@@ -54,13 +54,20 @@ const AS_ROOT = ['--user', 'root:root']
 
 /** A learner that never starts, and users of the v3 API, of whom one may read some keys. */
 async function addLearnerAndUsers(member: MemberProcess): Promise<void> {
-  await ctl(member, 'member', 'add', 'learner', '--learner', '--peer-urls=http://127.0.0.1:1')
-  await ctl(member, 'role', 'add', 'reader')
-  await ctl(member, 'role', 'grant-permission', 'reader', 'read', '/keys/', '--prefix')
-  for (const user of ['root', 'ann']) await ctl(member, 'user', 'add', `${user}:${user}`)
-  await ctl(member, 'user', 'grant-role', 'ann', 'reader')
-  await ctl(member, 'user', 'grant-role', 'root', 'root')
-  await ctl(member, 'auth', 'enable')
+  // v2 authentication is enabled, and etcd's etcdctl cannot send a v2 user.
+  const asV2Root = (...args: readonly string[]): Promise<string> =>
+    mustEtcdctl({
+      endpoints: [member.clientUrl],
+      args: ['--user', 'root:rootpw', ...args],
+      program: etcdctlOf(member.options.kind),
+    })
+  await asV2Root('member', 'add', 'learner', '--learner', '--peer-urls=http://127.0.0.1:1')
+  await asV2Root('role', 'add', 'reader')
+  await asV2Root('role', 'grant-permission', 'reader', 'read', '/keys/', '--prefix')
+  for (const user of ['root', 'ann']) await asV2Root('user', 'add', `${user}:${user}`)
+  await asV2Root('user', 'grant-role', 'ann', 'reader')
+  await asV2Root('user', 'grant-role', 'root', 'root')
+  await asV2Root('auth', 'enable')
 }
 
 /** The client encodes a tenant, so the etcdctl of the member's own release adds it. */

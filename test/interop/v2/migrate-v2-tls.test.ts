@@ -106,6 +106,15 @@ describeWith(['daemon', 'etcd', 'etcdctl', 'openssl'], 'migrate-v2 over TLS', ()
     })
   }
 
+  test('under v2 authentication, only the certificate of a v2 root user adds v3 users', async () => {
+    const add = () => ctl('ours', '3', 'user', 'add', 'app', '--no-password')
+    await expect(add()).rejects.toThrow('this call gives access to the v2 data')
+    await asRoot('ours', 'user', 'add', 'client:pass')
+    await asRoot('ours', 'user', 'grant', 'client', '--roles', 'root')
+    expect(await add()).toContain('User app created')
+    await asRoot('ours', 'user', 'remove', 'client')
+  })
+
   test('a user without read permission gets 401 at once', () => {
     const words = ['--prefix', '/app', '--strip', ...files(client)]
     for (const user of ['reader:pass', 'root:wrong', 'nobody:pass']) {

@@ -56,6 +56,10 @@ test('enables authentication before it serves, also with existing data', async (
   const writer = connect({ endpoints: [...open.clientUrls] })
   await writer.put('secret', 'treasure')
   await writer.close()
+  // Clients would now need a v2 user to enable v3 authentication.
+  const v2 = `${open.clientUrls[0]}/v2/auth`
+  await fetch(`${v2}/users/root`, { method: 'PUT', body: '{"user":"root","password":"v2"}' })
+  expect((await fetch(`${v2}/enable`, { method: 'PUT' })).status).toBe(200)
   await open.stop()
 
   for (const password of [PASSWORD, 'another one, which comes too late']) {

@@ -1,6 +1,7 @@
 /**
- * A snapshot contains the v2 keys and the password hashes of the v2 users. While v2 authentication
- * is the only one enabled, it therefore needs the password of a v2 user with the root role.
+ * While v2 authentication is the only one enabled, the v3 calls that lead to the v2 data need a v2
+ * user with the root role. A snapshot and a new member receive that data, and whoever controls the
+ * v3 users can enable v3 authentication and then do both.
  */
 import type { ErrorCode } from '../../../base/errors.js'
 import { AUTH_ENABLED_PATH, AUTH_USERS_PATH } from '../../../base/v2/paths.js'
@@ -11,32 +12,66 @@ import { cleanPath } from '../../../core/v2store/node-path.js'
 import { parseBasicAuth } from '../../../net/http1/request/basic-auth.js'
 import { setTimeout } from '../../../platform/timers.js'
 import type { CheckOutcome } from '../../../ports/passwords.js'
-import type { CallContext } from '../../../ports/rpc.js'
+import type { CallContext, RpcMethod, UnaryMethod } from '../../../ports/rpc.js'
+import { failureOf } from '../failures.js'
 import type { ServiceContext } from '../service-context.js'
 import { tokenOf } from './identity.js'
 
 /** Returns the error that rejects or ends the call, or undefined. */
 export type PermissionCheck = () => ErrorCode | undefined
 
+/** The unary methods that need a v2 root user. The v2 API has the same rule for its members. */
+const GUARDED = new Set(
+  [
+    'Cluster/MemberAdd',
+    'Cluster/MemberRemove',
+    'Cluster/MemberUpdate',
+    'Auth/AuthEnable',
+    'Auth/UserAdd',
+    'Auth/UserChangePassword',
+    'Auth/UserGrantRole',
+  ].map((name) => `/etcdserverpb.${name}`),
+)
+
+/** Adds the check for a v2 root user to a unary method that needs it. */
+export function guardV2Data(context: ServiceContext, method: RpcMethod): RpcMethod {
+  if (method.kind !== 'unary' || !GUARDED.has(method.path)) return method
+  const unguarded = method as UnaryMethod<unknown, unknown>
+  const guarded: UnaryMethod<unknown, unknown> = {
+    ...unguarded,
+    handle: (_request, call, bytes) => {
+      const kept = bytes.slice()
+      authorizeV2Data(context, call, (check) => {
+        const rejection = check()
+        if (rejection !== undefined) call.fail(failureOf(rejection))
+        else if (!call.isCancelled) unguarded.handle(unguarded.request.decode(kept), call, kept)
+      })
+    },
+  }
+  return guarded as RpcMethod
+}
+
 /**
- * Verifies the Basic credentials in the token of a call, if it needs any. Passes the check for the
- * rest of the call to `done`, synchronously unless a password is verified.
+ * Identifies a v2 user by the Basic credentials in the token of a call, or else by its certificate.
+ * Passes the check for the rest of the call to `done`, synchronously unless a password is verified.
  */
 export function authorizeV2Data(
-  { logins, member, passwords }: Pick<ServiceContext, 'logins' | 'member' | 'passwords'>,
+  { access, isStarting, logins, member, passwords }: ServiceContext,
   call: CallContext,
   done: (check: PermissionCheck) => void,
 ): void {
   const isProtected = (): boolean =>
-    !member.auth.isEnabled && member.state.v2.peek(AUTH_ENABLED_PATH)?.trim() === 'true'
+    !member.auth.isEnabled &&
+    member.state.v2.peek(AUTH_ENABLED_PATH)?.trim() === 'true' &&
+    isStarting?.() !== true
   const anonymous: PermissionCheck = () => (isProtected() ? 'V2_ROOT_NEEDED' : undefined)
-  const credentials = isProtected() ? parseBasicAuth(tokenOf(call) ?? '') : undefined
-  if (credentials === undefined) {
+  if (!isProtected()) {
     done(anonymous)
     return
   }
-  const { user: name, password } = credentials
-  const { remoteAddress } = call
+  const credentials = parseBasicAuth(tokenOf(call) ?? '')
+  const certified = access.authenticate(call)
+  const name = credentials?.user ?? (typeof certified === 'string' ? '' : certified.username)
   const path = cleanPath(AUTH_USERS_PATH + name)
   const stored = path.startsWith(AUTH_USERS_PATH) ? member.state.v2.peek(path) : undefined
   const user = stored === undefined ? undefined : parseStoredUser(stored)
@@ -44,12 +79,20 @@ export function authorizeV2Data(
     done(anonymous)
     return
   }
+  // Any change of the user ends the call.
+  const asRoot: PermissionCheck = () =>
+    member.state.v2.peek(path) === stored ? undefined : anonymous()
+  if (credentials === undefined) {
+    done(asRoot)
+    return
+  }
+  const { password } = credentials
+  const { remoteAddress } = call
   const onChecked = (outcome: CheckOutcome): void => {
     if (outcome.kind !== 'checked') done(() => 'TOO_MANY_REQUESTS')
     else if (outcome.isRight) {
       logins.succeeded(path, remoteAddress)
-      // Any change of the user ends the call.
-      done(() => (member.state.v2.peek(path) === stored ? undefined : anonymous()))
+      done(asRoot)
     } else {
       logins.failed(path, remoteAddress, { password, passwordHash: user.password })
       done(anonymous)

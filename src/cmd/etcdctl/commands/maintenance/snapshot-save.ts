@@ -6,6 +6,7 @@ import type { CallOptions } from '../../../../client/calls.js'
 import type { EtcdClient } from '../../../../client/client.js'
 import { ClientError } from '../../../../client/client-error.js'
 import { METHODS } from '../../../../client/methods.js'
+import { v2Token } from '../../../../client/tokens.js'
 import type { SnapshotResponse } from '../../../../wire/rpc.js'
 import type { Session } from '../../session/session.js'
 
@@ -75,11 +76,10 @@ async function* responsesOf(
   try {
     yield* call(options)
   } catch (error) {
-    const { user, password } = await session.settings()
+    const { user, password = '' } = await session.settings()
     if (hasBegun || user === undefined || ClientError.from(error).code !== 'V2_ROOT_NEEDED')
       throw error
-    const token = `Basic ${Buffer.from(`${user}:${password}`).toString('base64')}`
-    yield* call({ ...options, metadata: { token } })
+    yield* call({ ...options, metadata: { token: v2Token({ name: user, password }) } })
   }
 }
 
