@@ -1,0 +1,49 @@
+/** Reads a range in pages of a bounded size. */
+import type { Entry, KeyRange, KeyStore, Page } from './key-store.js'
+
+/** The limit of the first request. Later limits aim at responses of `PAGE_BYTES`. */
+const FIRST_PAGE_KEYS = 32
+const PAGE_BYTES = 2 * 1024 * 1024
+const PAGE_KEYS_MAX = 4096
+/** The limit grows by at most this factor per request, because later values may be larger. */
+const GROWTH = 4
+
+/** The keys to restore from. It yields the pages of a range in key order, and can be read again. */
+export type RestoreSource = (range: KeyRange, signal?: AbortSignal) => AsyncIterable<Page>
+
+/** The cluster's own keys at a revision of at least 1, which must not have been compacted. */
+export const historyAt =
+  (store: KeyStore, revision: number): RestoreSource =>
+  (range, signal) =>
+    scan(store, range, revision, signal)
+
+/** Yields the pages of a range. Without a revision, each page is current when it is read. */
+export async function* scan(
+  store: KeyStore,
+  { key, end }: KeyRange,
+  revision: number | undefined,
+  signal: AbortSignal | undefined,
+): AsyncGenerator<Page, void, void> {
+  // etcd rejects an empty key.
+  let from = key === '' ? '\0' : key
+  let limit = FIRST_PAGE_KEYS
+  for (;;) {
+    let page: Page
+    try {
+      page = await store.range({ range: { key: from, end }, limit, revision }, signal)
+    } catch (error) {
+      if (limit === 1 || store.kindOf(error) !== 'too-large') throw error
+      limit = Math.ceil(limit / GROWTH ** 2)
+      continue
+    }
+    yield page
+    const last = page.entries.at(-1)
+    if (last === undefined || page.remaining <= page.entries.length) return
+    from = `${last.key}\0`
+    const fitting = Math.ceil((limit * PAGE_BYTES) / bytesOf(page.entries))
+    limit = Math.min(limit * GROWTH, fitting, PAGE_KEYS_MAX)
+  }
+}
+
+const bytesOf = (entries: readonly Entry[]): number =>
+  entries.reduce((sum, { key, value }) => sum + key.length + value.length, 0)

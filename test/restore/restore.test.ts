@@ -1,0 +1,151 @@
+// Goal: a restore writes what its preview shows, never overwrites a later write, and reports the
+// truth after any interruption. Method: a store in memory whose transactions can be disturbed.
+import { expect, test } from 'vitest'
+import { rangeOfKey } from '../../src/restore/key-store.js'
+import { isLockKey } from '../../src/restore/lock-key.js'
+import { planRestore, type RestoreRequest } from '../../src/restore/plan.js'
+import { failedCount, type RestoreReport } from '../../src/restore/report.js'
+import { previewRestore, type RestoreInterrupted, runRestore } from '../../src/restore/restore.js'
+import { historyAt } from '../../src/restore/scan.js'
+import { FakeStore, NO_RESPONSE } from './fake-store.js'
+
+const EXACT = { revertsChanged: true, deletesNewer: true }
+
+const countsOf = ({ outcomes }: RestoreReport) =>
+  Object.fromEntries(
+    Object.entries(outcomes).flatMap(([name, { count }]) => (count === 0 ? [] : [[name, count]])),
+  )
+
+/** A store whose keys `a/1000` and up were written, with `more`, and then deleted. */
+function afterDeletion(count: number, more: (store: FakeStore) => void = () => undefined) {
+  const store = new FakeStore()
+  for (let at = 0; at < count; at++) store.set(`a/${1000 + at}`, `old ${at}`)
+  more(store)
+  const before = store.all()
+  const source = historyAt(store, store.revision)
+  for (const key of Object.keys(before)) store.set(key, undefined)
+  const defaults = { range: { key: 'a/', end: 'a0' }, revertsChanged: false, deletesNewer: false }
+  const plan = (request: Partial<RestoreRequest> = {}) =>
+    planRestore(store, { ...defaults, source, ...request })
+  return { store, before, plan }
+}
+
+const interruption = (run: Promise<unknown>): Promise<RestoreInterrupted> =>
+  run.then(
+    () => expect.unreachable(),
+    (error: RestoreInterrupted) => error,
+  )
+
+test('by default only missing keys are written, and an exact restore reverts the rest', async () => {
+  const { store, before, plan } = afterDeletion(300)
+  const later = { 'a/1001': 'later', 'a/1100x': 'newer', b: 'outside' }
+  for (const [key, value] of Object.entries({ ...later, 'a/1002': 'old 2' })) store.set(key, value)
+  const missing = await plan()
+  const preview = await previewRestore(missing)
+  expect(countsOf(preview)).toEqual({ recreated: 298, unchanged: 1, keptChanged: 1, keptNewer: 1 })
+  expect(preview.outcomes.recreated.samples.join()).toBe('a/1000,a/1003,a/1004,a/1005,a/1006')
+  expect(preview).toMatchObject({ examined: 300, total: 300 })
+  expect(await runRestore(missing)).toEqual(preview)
+  expect(store.all()).toEqual({ ...before, ...later })
+  const report = await runRestore(await plan(EXACT))
+  expect(countsOf(report)).toEqual({ reverted: 1, deleted: 1, unchanged: 299 })
+  expect(store.all()).toEqual({ ...before, b: 'outside' })
+})
+
+test('the scope can be one key, or the keys that a search finds', async () => {
+  const { store, plan } = afterDeletion(3, (old) => old.set('a/1000\0', 'neighbour'))
+  await runRestore(await plan({ range: rangeOfKey('a/1000') }))
+  await runRestore(await plan({ includes: ({ value }) => value === 'old 2' }))
+  expect(store.all()).toEqual({ 'a/1000': 'old 0', 'a/1002': 'old 2' })
+})
+
+test('writes after the plan are kept, and affect only their own keys', async () => {
+  const { store, plan } = afterDeletion(4)
+  for (const key of ['a/1001', 'a/1002', 'a/new']) store.set(key, 'bad')
+  const exact = await plan(EXACT)
+  const theirs = { 'a/1000': 'theirs', 'a/1001': 'theirs', 'a/new': 'theirs', 'a/newest': 'theirs' }
+  for (const [key, value] of Object.entries(theirs)) store.set(key, value)
+  const report = await runRestore(exact)
+  expect(countsOf(report)).toEqual({ recreated: 1, reverted: 1, conflict: 3 })
+  expect(failedCount(report)).toBe(3)
+  expect(store.all()).toEqual({ ...theirs, 'a/1002': 'old 2', 'a/1003': 'old 3' })
+})
+
+test('a key gets its old lease or is skipped, and locks are left alone', async () => {
+  const leases = { 'a/alive': 1n, 'a/expired': 2n, 'a/expiring': 3n, 'a/shared': 4n, 'a/l/1a': 26n }
+  const { store, plan } = afterDeletion(1, (old) => {
+    for (const [key, lease] of Object.entries(leases)) old.set(key, 'x', lease)
+  })
+  store.set('a/l/1b', 'the current holder', 27n)
+  store.expiredLeases.add(2n)
+  store.foreignLeases.add(4n)
+  store.beforeCommit = () => store.expiredLeases.add(3n)
+  const report = await runRestore(await plan(EXACT))
+  expect(countsOf(report)).toEqual({ recreated: 2, leaseExpired: 2, lock: 2, denied: 1 })
+  expect(Object.keys(store.all())).toEqual(['a/1000', 'a/alive', 'a/l/1b'])
+  expect(store.entry('a/alive')?.lease).toBe(1n)
+})
+
+test.each([
+  ['l/694d77aa9e38260f', 0x694d77aa9e38260fn, true],
+  ['l/094d77aa9e38260f', 0x94d77aa9e38260fn, true],
+  ['l/-1f', -31n, true],
+  ['l/7587860048925174287', 7587860048925174287n, true],
+  ['l/1f', 30n, false],
+  ['l/x1f', 31n, false],
+  ['l/0', 0n, false],
+])('%s with lease %s is a lock key: %s', (key, lease, expected) => {
+  expect(isLockKey({ key, lease })).toBe(expected)
+})
+
+test("requests adapt to the member's limits, and a key that cannot fit is named", async () => {
+  const { store, before, plan } = afterDeletion(200, (old) => {
+    for (let at = 0; at < 30; at++) old.set(`a/large${at}`, 'x'.repeat(900))
+    old.set('a/too-large', 'x'.repeat(1001))
+  })
+  store.operationsMax = 10
+  store.bytesMax = 1000
+  const report = await runRestore(await plan())
+  expect(countsOf(report)).toEqual({ recreated: 230, tooLarge: 1 })
+  expect(store.all()).toEqual({ ...before, 'a/too-large': undefined })
+})
+
+test('after a lost response, the same plan finishes the job and reports all keys', async () => {
+  const { store, before, plan } = afterDeletion(1000)
+  const undo = await plan()
+  let commits = 0
+  store.afterCommit = () => {
+    if (++commits === 2) throw new Error(NO_RESPONSE)
+  }
+  const { report } = await interruption(runRestore(undo))
+  expect(report.inDoubt).toBe(128)
+  expect(report.outcomes.recreated.count + 128).toBe(Object.keys(store.all()).length)
+  expect(countsOf(await runRestore(undo))).toEqual({ recreated: 1000 })
+  expect(store.all()).toEqual(before)
+})
+
+test('a cancelled restore reports exactly the keys that it wrote', async () => {
+  const { store, plan } = afterDeletion(1000)
+  const cancel = new AbortController()
+  store.beforeCommit = () => cancel.abort('cancelled')
+  const { report, cause } = await interruption(runRestore(await plan(), cancel))
+  expect([cause, report.inDoubt]).toEqual(['cancelled', 0])
+  expect(report.outcomes.recreated.count).toBe(Object.keys(store.all()).length)
+  expect(report.outcomes.recreated.count).toBeLessThan(1000)
+})
+
+test('a compaction stops a restore from the history, but not one from another source', async () => {
+  const { store, before, plan } = afterDeletion(1000)
+  store.afterCommit = () => {
+    store.compactedRevision = store.revision
+  }
+  const { cause } = await interruption(runRestore(await plan()))
+  expect(store.kindOf(cause)).toBe('compacted')
+  for (const key of Object.keys(before)) store.set(key, 'bad')
+  const backup = new FakeStore()
+  for (const [key, value] of Object.entries(before)) backup.set(key, value)
+  const fromBackup = await plan({ ...EXACT, source: historyAt(backup, backup.revision) })
+  store.beforeCommit = () => store.set('a/1999', 'theirs')
+  expect(countsOf(await runRestore(fromBackup))).toEqual({ reverted: 999, conflict: 1 })
+  expect(store.all()).toEqual({ ...before, 'a/1999': 'theirs' })
+})
