@@ -1,6 +1,5 @@
 import { type ByteString, toBase64 } from '../data/byte-string.js'
 import { countOf, countText } from '../data/format-numbers.js'
-import { expiredLeases, isLeaseNotFound } from './lease-liveness.js'
 import { CallFailure, type MemberClient } from './member-client.js'
 import type { TxnResponse } from './messages.js'
 
@@ -18,25 +17,17 @@ export interface GuardedChange {
   readonly lease?: string | undefined
 }
 
-interface GuardedChangesOptions {
-  /** Skips a put whose lease has expired, instead of failing. */
-  readonly skipsExpiredLeases?: boolean
-}
-
 /** Batches conditional writes to many keys into transactions within etcd's size limits. */
 export class GuardedChanges {
   readonly #calls: MemberClient
-  readonly #options: GuardedChangesOptions
   #pending: GuardedChange[] = []
   #pendingBytes = 0
   #done = 0
   #lastDone: GuardedChange | undefined
   #inDoubt: readonly GuardedChange[] = []
-  readonly #skipped: ByteString[] = []
 
-  constructor(calls: MemberClient, options: GuardedChangesOptions = {}) {
+  constructor(calls: MemberClient) {
     this.#calls = calls
-    this.#options = options
   }
 
   /** The number of changes committed so far. */
@@ -51,11 +42,6 @@ export class GuardedChanges {
   /** The changes of a transaction that got no response, and may or may not have been committed. */
   get inDoubt(): readonly GuardedChange[] {
     return this.#inDoubt
-  }
-
-  /** The keys that were not written because their lease had expired. */
-  get skipped(): readonly ByteString[] {
-    return this.#skipped
   }
 
   /** Adds the progress to an error. `what` follows the count: `of 9 keys were written`. */
@@ -85,25 +71,6 @@ export class GuardedChanges {
     const changes = this.#pending
     this.#pending = []
     this.#pendingBytes = 0
-    await this.#commitSkippingExpired(changes)
-  }
-
-  /** Each retry has fewer changes than the attempt before it. */
-  async #commitSkippingExpired(changes: readonly GuardedChange[]): Promise<void> {
-    try {
-      await this.#commit(changes)
-    } catch (error) {
-      if (this.#options.skipsExpiredLeases !== true || !isLeaseNotFound(error)) throw error
-      const leases = changes.flatMap(({ lease = '0' }) => (lease === '0' ? [] : [lease]))
-      const expired = await expiredLeases(this.#calls, leases)
-      if (expired.size === 0) throw error
-      const isExpired = ({ lease = '0' }: GuardedChange): boolean => expired.has(lease)
-      this.#skipped.push(...changes.filter(isExpired).map(({ key }) => key))
-      await this.#commitSkippingExpired(changes.filter((change) => !isExpired(change)))
-    }
-  }
-
-  async #commit(changes: readonly GuardedChange[]): Promise<void> {
     if (changes.length === 0) return
     const compare = changes.map(({ key, seenRevision }) => ({
       target: 'MOD',

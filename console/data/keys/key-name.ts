@@ -43,8 +43,8 @@ export function keyOfName(name: string): ByteString {
 const LISTED_KEYS_MAX = 5
 
 /** The first few keys for a message: `a, b, c, d, e and 7 more`. */
-export function keyListText(keys: readonly ByteString[]): string {
+export function keyListText(keys: readonly ByteString[], count = keys.length): string {
   const listed = keys.slice(0, LISTED_KEYS_MAX).map(nameOfKey).join(', ')
-  const rest = keys.length - LISTED_KEYS_MAX
+  const rest = count - LISTED_KEYS_MAX
   return rest > 0 ? `${listed} and ${countText(rest)} more` : listed
 }

@@ -1,8 +1,12 @@
+import { NO_LEASE, rangeOfKey } from '../../../src/restore/key-store.js'
+import { isLockKey } from '../../../src/restore/lock-key.js'
+import { planRestore } from '../../../src/restore/plan.js'
+import { runRestore } from '../../../src/restore/restore.js'
 import { type ByteString, fromBase64 } from '../../data/byte-string.js'
 import { countText } from '../../data/format-numbers.js'
+import { skippedTexts } from '../../data/keys/restore-text.js'
 import { type Deletion, findDeletion } from '../../member/deleted-key.js'
-import { KeyWriter } from '../../member/key-writer.js'
-import { isLeaseNotFound } from '../../member/lease-liveness.js'
+import { gatewayStore } from '../../member/gateway-store.js'
 import { button, h } from '../../page/elements.js'
 import { emptyBox, fill, messageOf, type ViewOptions } from '../../page/view.js'
 import { valueBox } from './value-box.js'
@@ -34,32 +38,38 @@ function lastValue(options: MissingKeyOptions, { revision, last }: Deletion): HT
   const deletion = h('p', {}, `It was deleted at revision ${countText(revision)}.`)
   if (last === undefined) return [deletion, emptyBox('Its last value has been compacted.')]
   const value = fromBase64(last.value)
-  const restore = async (lease: string | undefined): Promise<void> => {
-    try {
-      const change = { value, seenRevision: '0', ...(lease !== undefined && { lease }) }
-      const outcome = await new KeyWriter(page.calls).put(key, change)
-      page.notify(
-        outcome.kind === 'written' ? 'The key was restored.' : 'The key already exists again.',
-      )
-      onRestored()
-    } catch (error) {
-      if (!isLeaseNotFound(error)) {
-        page.notify(messageOf(error))
-        return
-      }
+  const old = { key, value, lease: BigInt(last.lease ?? 0), modRevision: Number(last.mod_revision) }
+  if (isLockKey(old)) {
+    const text = 'It belonged to a lock or an election, so it cannot be restored.'
+    return [deletion, valueBox(key, value), h('p', { class: 'state weak' }, text)]
+  }
+  const restore = async (lease: bigint): Promise<void> => {
+    const plan = await planRestore(gatewayStore(page.calls), {
+      range: rangeOfKey(key),
+      source: async function* () {
+        yield { entries: [{ ...old, lease }], remaining: 1 }
+      },
+      revertsChanged: false,
+      deletesNewer: false,
+    })
+    const report = await runRestore(plan)
+    const { leaseExpired, keptChanged } = report.outcomes
+    if (leaseExpired.count > 0) {
       const text =
         'The key was not restored, because its lease has expired. Without a lease it would never ' +
         'expire, so a lock would stay locked.'
       actions.replaceChildren(
         h('p', { class: 'state weak' }, text),
-        button('Restore without a lease', () => restore(undefined), { class: 'danger' }),
+        restoreButton('Restore without a lease', NO_LEASE, { class: 'danger' }),
       )
+      return
     }
+    const done = keptChanged.count > 0 ? 'The key already exists again.' : 'The key was restored.'
+    page.notify(skippedTexts(report, 'skipped')[0] ?? done)
+    onRestored()
   }
-  const actions = h(
-    'div',
-    { role: 'status' },
-    button('Restore', () => restore(last.lease)),
-  )
+  const restoreButton = (label: string, lease: bigint, attributes = {}): HTMLElement =>
+    button(label, () => restore(lease).catch((error) => page.notify(messageOf(error))), attributes)
+  const actions = h('div', { role: 'status' }, restoreButton('Restore', old.lease))
   return [deletion, valueBox(key, value), actions]
 }

@@ -1,11 +1,13 @@
+import { writtenCount } from '../../../src/restore/report.js'
 import { writeAddress } from '../../data/address.js'
 import { toText } from '../../data/byte-string.js'
 import { countOf } from '../../data/format-numbers.js'
+import { skippedTexts } from '../../data/keys/restore-text.js'
 import { actionMenu } from '../../page/action-menu.js'
 import { button, type Child, h } from '../../page/elements.js'
 import type { Parameters, ViewOptions } from '../../page/view.js'
 import { keyExportButton } from './key-export-button.js'
-import { copyKeys, deleteKeys, restoreKeys, type Selection, skippedText } from './prefix-dialogs.js'
+import { copyKeys, deleteKeys, restoreKeys, type Selection } from './prefix-dialogs.js'
 
 interface PrefixActionsOptions extends ViewOptions {
   /** The current URL parameters, which select the keys to act on. */
@@ -43,9 +45,10 @@ export function prefixActions(options: PrefixActionsOptions): PrefixActions {
     if (outcome === undefined) return
     if (shown().rev === undefined) done()
     else page.go(writeAddress('keys', { ...shown(), rev: undefined }))
-    const restored = `${countOf(outcome.count, 'key')} restored.`
+    const restored = `${countOf(writtenCount(outcome), 'key')} restored.`
+    const skipped = skippedTexts(outcome, 'skipped')
     // A notification would disappear before the list is read.
-    if (outcome.skipped.length > 0) report(`${restored} ${skippedText(outcome.skipped, 'skipped')}`)
+    if (skipped.length > 0) report([restored, ...skipped].join(' '))
     else page.notify(restored)
   }
   const removeAll = button(
@@ -58,7 +61,7 @@ export function prefixActions(options: PrefixActionsOptions): PrefixActions {
       const { count, undoRevision } = deletion
       report(
         `${countOf(count, 'key')} deleted. `,
-        undoRevision !== undefined && button('Undo…', () => restore(keys, undoRevision, true)),
+        button('Undo…', () => restore(keys, undoRevision, true)),
       )
     },
     { class: 'danger' },

@@ -1,17 +1,16 @@
 /** The dialogs that act on all keys with a prefix. */
-import type { ByteString } from '../../data/byte-string.js'
+import { planRestore } from '../../../src/restore/plan.js'
+import { type Outcome, type RestoreReport, writtenCount } from '../../../src/restore/report.js'
+import { previewRestore, RestoreInterrupted, runRestore } from '../../../src/restore/restore.js'
+import { historyAt } from '../../../src/restore/scan.js'
+import { type ByteString, prefixEnd } from '../../data/byte-string.js'
 import { countOf, countText } from '../../data/format-numbers.js'
-import { keyListText, keyOfName, nameOfKey } from '../../data/keys/key-name.js'
+import { keyOfName, nameOfKey } from '../../data/keys/key-name.js'
+import { samplesText, skippedTexts } from '../../data/keys/restore-text.js'
+import { gatewayStore } from '../../member/gateway-store.js'
 import { KeyReader } from '../../member/key-reader.js'
 import { KeyWriter } from '../../member/key-writer.js'
 import { copyPrefix } from '../../member/prefix-copy.js'
-import {
-  diffSince,
-  type PrefixDiff,
-  RESTORED_KEYS_MAX,
-  type RestoreOutcome,
-  restorePrefix,
-} from '../../member/prefix-restore.js'
 import { type Child, h } from '../../page/elements.js'
 import { showFormDialog } from '../../page/form-dialog.js'
 import type { ViewOptions } from '../../page/view.js'
@@ -42,8 +41,8 @@ function scopeText(verb: string, { prefix, searchText }: Selection): Child[] {
 
 interface PrefixDeletion {
   readonly count: number
-  /** The last revision that has the keys; undefined = they are too many to restore. */
-  readonly undoRevision: string | undefined
+  /** The last revision that has the keys. */
+  readonly undoRevision: string
 }
 
 /**
@@ -60,24 +59,17 @@ export async function deleteKeys(
     page.notify('There are no keys to delete.')
     return undefined
   }
-  const isUndoable = count <= RESTORED_KEYS_MAX
   let deletion: PrefixDeletion | undefined
   await showFormDialog({
     title: `Delete ${countOf(count, 'key')}?`,
     text: [
       ...scopeText('deletes', selection),
-      isUndoable
-        ? h(
-            'p',
-            {},
-            'It can be undone until the next compaction. ',
-            'A key with a lease can be restored only until that lease expires.',
-          )
-        : warning(
-            h('strong', {}, 'This deletion cannot be undone.'),
-            ` Undo is limited to ${countText(RESTORED_KEYS_MAX)} keys.`,
-            ' Download a snapshot in the Maintenance view first.',
-          ),
+      h(
+        'p',
+        {},
+        'It can be undone until the next compaction. ',
+        'A key with a lease can be restored only until that lease expires.',
+      ),
     ],
     fields: [{ name: 'count', label: `Type ${count} to confirm` }],
     action: 'Delete',
@@ -90,7 +82,7 @@ export async function deleteKeys(
       if (outcome.kind === 'changed') {
         throw new Error('Nothing was deleted, because keys have changed since they were counted.')
       }
-      const undoRevision = isUndoable ? String(BigInt(outcome.revision) - 1n) : undefined
+      const undoRevision = String(BigInt(outcome.revision) - 1n)
       deletion = { count: outcome.deleted, undoRevision }
     },
   })
@@ -153,64 +145,80 @@ interface PastKeys extends Selection {
   readonly isUndo: boolean
 }
 
-/** `2 keys …, because their leases have expired: a, b.` */
-export function skippedText(keys: readonly ByteString[], verb: string): string {
-  const reason = keys.length === 1 ? 'its lease has expired' : 'their leases have expired'
-  return `${countOf(keys.length, 'key')} ${verb}, because ${reason}: ${keyListText(keys)}.`
-}
-
-function diffList({ deleted, changed, created }: PrefixDiff): HTMLElement {
-  const item = ({ size }: PrefixDiff['deleted'], text: string): Child =>
-    size > 0 && h('li', {}, `${countOf(size, 'key')} ${text}`)
+function changeList({ outcomes }: RestoreReport): HTMLElement {
+  const item = (outcome: Outcome, text: string): Child => {
+    const { count } = outcomes[outcome]
+    return count > 0 && h('li', {}, `${countOf(count, 'key')} ${text}`)
+  }
   return h(
     'ul',
     {},
-    item(deleted, 'deleted since then will be recreated'),
-    item(changed, 'changed since then will be overwritten'),
-    item(created, 'created since then will be kept, unless you check the box'),
+    item('recreated', 'deleted since then will be recreated'),
+    item('reverted', 'changed since then will be overwritten'),
+    item('deleted', 'created since then will be kept, unless you check the box'),
   )
+}
+
+/** Adds the progress to the error of a restore that stopped halfway. */
+function withProgress(error: unknown): unknown {
+  if (!(error instanceof RestoreInterrupted)) return error
+  const { report, message, cause } = error
+  const { inDoubt } = report
+  const doubt = inDoubt === 0 ? '' : ` The outcome for ${countOf(inDoubt, 'more key')} is unknown.`
+  const done = `${countOf(writtenCount(report), 'key')} restored.`
+  return new Error(`${done}${doubt} Cause: ${message}`, { cause })
 }
 
 /** Restores the keys with a prefix to a past revision. Undefined = cancelled or not needed. */
 export async function restoreKeys(
   { page, signal }: ViewOptions,
   past: PastKeys,
-): Promise<RestoreOutcome | undefined> {
+): Promise<RestoreReport | undefined> {
   const { prefix, revision, exactness, isUndo } = past
-  const scope = { calls: page.calls, signal, prefix }
-  const all = await diffSince(scope, revision)
-  const diff: PrefixDiff = isUndo ? { ...all, changed: new Map(), created: new Map() } : all
-  const kept = isUndo ? [...all.changed.keys()] : []
-  const { deleted, changed, created, expired } = diff
-  if (deleted.size + changed.size + created.size === 0) {
-    if (expired.length > 0) return { count: 0, skipped: expired }
+  const store = gatewayStore(page.calls)
+  const request = {
+    range: { key: prefix, end: prefixEnd(prefix) },
+    source: historyAt(store, Number(revision)),
+    revertsChanged: !isUndo,
+    deletesNewer: !isUndo,
+  }
+  const plan = await planRestore(store, request, signal)
+  const preview = await previewRestore(plan, { signal })
+  const { keptChanged, deleted } = preview.outcomes
+  const skipped = skippedTexts(preview, 'will be skipped')
+  if (writtenCount(preview) === 0) {
+    if (skipped.length > 0) return preview
     page.notify(
       isUndo ? 'All deleted keys exist again.' : 'These keys have not changed since that revision.',
     )
     return undefined
   }
-  let outcome: RestoreOutcome | undefined
+  let report: RestoreReport | undefined
   await showFormDialog({
     title: `Restore the keys as they were at revision ${countText(revision)}?`,
     text: [
       ...scopeText('restores', isUndo ? { prefix, searchText: '' } : past),
       exactness !== undefined && h('p', {}, exactness),
-      diffList(diff),
+      changeList(preview),
       h('p', {}, 'Restored keys get their old values and leases.'),
-      kept.length > 0 &&
+      keptChanged.count > 0 &&
         warning(
-          `${countOf(kept.length, 'key')} written again since then will not be overwritten: ${keyListText(kept)}.`,
+          `${countOf(keptChanged.count, 'key')} written again since then will not be overwritten: ${samplesText(keptChanged)}.`,
         ),
-      expired.length > 0 && warning(skippedText(expired, 'will be skipped')),
+      ...skipped.map((text) => warning(text)),
     ],
     fields:
-      created.size === 0
+      deleted.count === 0
         ? []
         : [{ name: 'exact', label: 'Delete the keys created since then', type: 'checkbox' }],
     action: 'Restore',
     submit: async ({ exact }) => {
-      outcome = await restorePrefix(scope, diff, exact !== undefined)
+      try {
+        report = await runRestore({ ...plan, deletesNewer: exact !== undefined }, { signal })
+      } catch (error) {
+        throw withProgress(error)
+      }
     },
   })
-  return outcome
+  return report
 }

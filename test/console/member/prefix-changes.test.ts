@@ -1,9 +1,8 @@
-// Goal: many keys are copied, moved and restored without loss, and concurrent changes are never
+// Goal: many keys are copied and moved without loss, and concurrent changes are never
 // overwritten. Method: a small fake store with all revisions.
 import { expect, test } from 'vitest'
-import { CallFailure, type MemberClient } from '../../../console/member/member-client.js'
+import { CallFailure } from '../../../console/member/member-client.js'
 import { copyPrefix } from '../../../console/member/prefix-copy.js'
-import { diffSince, restorePrefix } from '../../../console/member/prefix-restore.js'
 import { SmallStore } from './small-store.js'
 
 const { signal } = new AbortController()
@@ -37,44 +36,6 @@ test('a copy drops leases, a move keeps them, and neither overwrites a key', asy
     'c/2': 'two',
   })
   expect(store.leaseOf('c/1')).toBe('7')
-})
-
-test('a prefix is restored to its state at a revision', async () => {
-  const store = new SmallStore()
-  const place = { calls: store.calls, signal, prefix: 'a/' }
-  for (let at = 0; at < 250; at++) store.set(`a/${at}`, 'x'.repeat(at * 40))
-  store.set('z', 'elsewhere')
-  const before = store.all()
-  const revision = String(store.revision)
-  for (let at = 0; at < 200; at++) store.set(`a/${at}`, undefined)
-  store.set('a/200', 'changed')
-  store.set('a/new', 'newer')
-  const difference = await diffSince(place, revision)
-  expect([difference.deleted.size, difference.changed.size, difference.created.size]).toEqual([
-    200, 1, 1,
-  ])
-  expect((await restorePrefix(place, difference, false)).count).toBe(201)
-  expect(store.all()).toEqual({ ...before, 'a/new': 'newer' })
-  expect((await restorePrefix(place, await diffSince(place, revision), true)).count).toBe(
-    // Recreated keys have new revisions and the same values.
-    202,
-  )
-  expect(store.all()).toEqual(before)
-  expect(Math.max(...store.transactions.map(({ success }) => success.length))).toBe(100)
-})
-
-test('a restore does not overwrite a concurrently changed key', async () => {
-  const store = new SmallStore()
-  const place = { calls: store.calls, signal, prefix: 'a' }
-  store.set('a', 'old')
-  const revision = String(store.revision)
-  store.set('a', undefined)
-  const difference = await diffSince(place, revision)
-  store.set('a', 'theirs')
-  await expect(restorePrefix(place, difference, true)).rejects.toThrow(
-    '0 of 1 key were restored. Cause: Another client',
-  )
-  expect(store.all()).toEqual({ a: 'theirs' })
 })
 
 /** 120 keys, which take three transactions to move. */
@@ -116,29 +77,4 @@ test('a move says which keys are in doubt after a lost response', async () => {
   await expect(move()).rejects.toThrow(
     'The next 50 keys, up to old/199, were either all moved or not at all',
   )
-})
-
-test('a key is restored with its lease, or not at all', async () => {
-  const store = new SmallStore()
-  const scope = { calls: store.calls, signal, prefix: '' }
-  const leases = { alive: '1', expired: '2', expiring: '3', plain: undefined }
-  for (const [key, lease] of Object.entries(leases)) store.set(key, 'x', lease)
-  const revision = String(store.revision)
-  for (const key of Object.keys(leases)) store.set(key, undefined)
-  store.expiredLeases.add('2')
-  const diff = await diffSince(scope, revision)
-  expect(diff.expired).toEqual(['expired'])
-  store.expiredLeases.add('3')
-  expect(await restorePrefix(scope, diff, false)).toEqual({
-    count: 2,
-    skipped: ['expired', 'expiring'],
-  })
-  expect(store.all()).toEqual({ alive: 'x', plain: 'x' })
-  expect([store.leaseOf('alive'), store.leaseOf('plain')]).toEqual(['1', undefined])
-})
-
-test('a restore of too many keys is rejected at the first response', async () => {
-  const call = async () => ({ header: {}, count: '50001' })
-  const scope = { calls: { call } as unknown as MemberClient, signal, prefix: '' }
-  await expect(diffSince(scope, '7')).rejects.toThrow('at most 50,000 keys')
 })

@@ -1,5 +1,5 @@
 import { fromBase64, toBase64 } from '../../../console/data/byte-string.js'
-import { CallFailure, type MemberClient } from '../../../console/member/member-client.js'
+import type { MemberClient } from '../../../console/member/member-client.js'
 import type { KeyValue } from '../../../console/member/messages.js'
 
 interface Range {
@@ -22,7 +22,6 @@ export class SmallStore {
   /** By revision, from 1 on. */
   readonly #states: ReadonlyMap<string, KeyValue>[] = [new Map(), new Map()]
   readonly transactions: Txn[] = []
-  readonly expiredLeases = new Set<string>()
   /** Runs before each transaction that writes. */
   beforeWrite: () => void = () => undefined
 
@@ -33,8 +32,7 @@ export class SmallStore {
   readonly calls = {
     call: async (path: string, body: unknown) => {
       if (path === 'kv/range') return this.#range(body as Range)
-      if (path === 'kv/txn') return this.#txn(body as Txn)
-      return { TTL: this.expiredLeases.has((body as { ID: string }).ID) ? '-1' : '5' }
+      return this.#txn(body as Txn)
     },
   } as unknown as MemberClient
 
@@ -78,9 +76,6 @@ export class SmallStore {
 
   #txn(txn: Txn) {
     if (txn.compare !== undefined) this.beforeWrite()
-    if (txn.success.some(({ request_put: put }) => this.expiredLeases.has(put?.lease ?? ''))) {
-      throw new CallFailure('refused', 'etcdserver: requested lease not found')
-    }
     this.transactions.push(txn)
     const state = this.#states.at(-1)
     const succeeded = (txn.compare ?? []).every(

@@ -160,20 +160,6 @@ describeWith(['daemon', 'chromium'], 'the console', () => {
     ])
   })
 
-  test('says beforehand that a large deletion cannot be undone', async () => {
-    const range = '**/v3/kv/range'
-    await page.route(range, (route) =>
-      route.request().postDataJSON().count_only === true
-        ? route.fulfill({ json: { header: { revision: '1' }, count: '50001' } })
-        : route.fallback(),
-    )
-    await press('More')
-    await press('Delete all…')
-    await see('This deletion cannot be undone.')
-    await press('Cancel')
-    await page.unroute(range)
-  })
-
   test('manages tenants, which are not listed as roles', async () => {
     await open('#/users')
     await press('New tenant…')

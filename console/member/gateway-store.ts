@@ -1,0 +1,71 @@
+/** Connects the restore engine to the member's JSON gateway. */
+import {
+  type ConditionalWrite,
+  type Entry,
+  type KeyStore,
+  kindOfRejection,
+} from '../../src/restore/key-store.js'
+import { fromBase64, toBase64 } from '../data/byte-string.js'
+import { CallFailure, type MemberClient } from './member-client.js'
+import type { KeyValue, RangeResponse, TimeToLiveResponse, TxnResponse } from './messages.js'
+
+/** Browsers open six connections per host, and the page needs some of them. */
+const CONCURRENCY = 3
+
+export function gatewayStore(calls: MemberClient): KeyStore {
+  return {
+    concurrency: CONCURRENCY,
+    async range({ range, limit, revision }, signal) {
+      const request = {
+        key: toBase64(range.key),
+        range_end: toBase64(range.end),
+        limit,
+        ...(revision !== undefined && { revision: String(revision) }),
+      }
+      const {
+        header,
+        kvs = [],
+        count,
+      } = await calls.call<RangeResponse>('kv/range', request, signal)
+      const remaining = Number(count ?? 0)
+      return { entries: kvs.map(entryOf), remaining, revision: Number(header.revision) }
+    },
+    async get(keys) {
+      const success = keys.map((key) => ({ request_range: { key: toBase64(key) } }))
+      const { responses = [] } = await calls.call<TxnResponse>('kv/txn', { success })
+      return responses.map(({ response_range: found }) => found?.kvs?.map(entryOf)[0])
+    },
+    async commit(writes) {
+      const compare = writes.map(({ key, seenRevision }) => ({
+        target: 'MOD',
+        result: 'EQUAL',
+        mod_revision: String(seenRevision),
+        key: toBase64(key),
+      }))
+      const success = writes.map(operationOf)
+      return (await calls.call<TxnResponse>('kv/txn', { compare, success })).succeeded === true
+    },
+    async isLeaseAlive(lease, signal) {
+      const request = { ID: String(lease) }
+      const { TTL } = await calls.call<TimeToLiveResponse>('lease/timetolive', request, signal)
+      return Number(TTL ?? 0) >= 0
+    },
+    kindOf: (error) =>
+      error instanceof CallFailure && error.kind !== 'unreachable' && error.kind !== 'late'
+        ? kindOfRejection(error.message)
+        : 'unknown',
+  }
+}
+
+const entryOf = ({ key, value, lease = '0', mod_revision }: KeyValue): Entry => ({
+  key: fromBase64(key),
+  value: fromBase64(value),
+  lease: BigInt(lease),
+  modRevision: Number(mod_revision),
+})
+
+function operationOf({ key, wanted }: ConditionalWrite): unknown {
+  if (wanted === undefined) return { request_delete_range: { key: toBase64(key) } }
+  const { value, lease } = wanted
+  return { request_put: { key: toBase64(key), value: toBase64(value), lease: String(lease) } }
+}
