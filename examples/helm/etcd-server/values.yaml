@@ -123,7 +123,8 @@ restore:
   toTime: ''
   toRevision: 0
   # Added to the revision, so that clients never see it go backwards. 0 keeps the revision and the history.
-  bumpRevision: 1000000000
+  # null: 100,000 per second since 2026, so that a repeated restore gets a higher revision.
+  bumpRevision: null
 
 service:
   type: ClusterIP
