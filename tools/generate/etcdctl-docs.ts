@@ -46,6 +46,8 @@ You can abbreviate a command to any unambiguous prefix: \`etcdctl mem l\` runs \
 
 \`etcdctl del KEY END\` deletes the whole range from \`KEY\` up to \`END\`. As a safeguard, it waits two seconds first unless you pass \`--range\`.
 
+\`etcdctl make-mirror\` copies the existing keys in key order, and then follows their changes. The first copy writes up to \`--max-txn-ops\` keys per transaction, and fewer if the destination's limits require it. The keys of one transaction share a revision in the destination. With \`--max-txn-ops 1\`, each key gets its own revision, as with etcd's \`etcdctl\`.
+
 ## Shell completion
 
 Completion covers commands, flags and keys. Replace \`bash\` with \`zsh\` or \`fish\` for the script of those shells.

@@ -14,6 +14,7 @@ import {
   TxnRequest,
   WatchCreateRequest,
 } from '../../../../wire/rpc.js'
+import { PutBatcher } from './put-batcher.js'
 
 /** Number of keys per range request. */
 const PAGE_KEYS = 1000
@@ -26,7 +27,7 @@ interface MirrorOptions {
   readonly to: EtcdClient
   /** The source prefix, and the prefix that replaces it in the destination. */
   readonly prefixes: { readonly from: string; readonly to: string }
-  /** Maximum operations per transaction. Up to that limit, one revision is one transaction. */
+  /** Maximum operations per transaction. A revision within the limit stays atomic. */
   readonly txnOpsMax: number
 }
 
@@ -57,7 +58,8 @@ export class Mirror {
 
   /** Copies all keys and returns the revision at which they were read. */
   async #copyAll(): Promise<number> {
-    const { from, to } = this.#options
+    const { from, to, txnOpsMax } = this.#options
+    const batcher = new PutBatcher(to, txnOpsMax)
     let { key, rangeEnd } = this.#range
     let at: Revision | undefined
     for (;;) {
@@ -69,9 +71,11 @@ export class Mirror {
       }
       const { header, kvs, more } = await from.call(METHODS.range, RangeRequest.create(page))
       at ??= header?.revision ?? revision(0)
-      for (const kv of kvs) {
-        await to.call(METHODS.put, this.#copyOf(kv))
-        this.total += 1
+      const puts = kvs.map((kv) => this.#copyOf(kv))
+      while (puts.length > 0) {
+        const count = await batcher.writeSome(puts)
+        puts.splice(0, count)
+        this.total += count
       }
       const last = kvs.at(-1)
       if (!more || last === undefined) return at
