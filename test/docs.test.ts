@@ -83,6 +83,8 @@ const OF_OTHER_PROGRAMS = new Set([
   // npm run sim, npm run bench:store, npm run bench:failures
   ...['general', 'lifecycle', 'members', 'gigabytes', 'no-etcd', 'shared-disk', 'parallel'],
   ...['baseline', 'clients', 'periods', 'rate', 'seconds', 'one-port', 'passes', 'threads'],
+  // npm run bench:features
+  ...['report', 'save', 'seed', 'size'],
   // helm
   ...['create-namespace', 'wait', 'set', 'set-string', 'values', 'reuse-values', 'no-hooks'],
   ...['reset-then-reuse-values', 'force-conflicts', 'take-ownership'],

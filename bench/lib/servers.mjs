@@ -68,7 +68,8 @@ export const sleep = (ms) => new Promise((done) => setTimeout(done, ms))
 /** Generous, because a start can take ten times as long on a busy machine. */
 const HEALTHY_MS_MAX = 60_000
 
-async function untilHealthy({ httpPort, child }) {
+/** Resolves when `/health` succeeds, and rejects if the process exits first. */
+export async function untilHealthy({ httpPort, child }) {
   const untilMs = performance.now() + HEALTHY_MS_MAX
   while (performance.now() < untilMs) {
     if (child.exitCode !== null) throw new Error(`the server exited with ${child.exitCode}`)
@@ -103,12 +104,15 @@ function clientUrlsOf(ports, { sharedTlsPort }) {
  *
  * `createData` is called for each member before any starts. A member's `startAgain` replaces its
  * `child` after that has exited.
+ *
+ * `join` adds a single member to a running cluster. It receives the member's peer URL, and resolves
+ * with the other members in the syntax of --initial-cluster.
  */
 export async function startCluster(kind, count, options = {}) {
   const { keepData = false, data, createData, flags = [], stderr = 'inherit' } = options
   const { tls, sharedTlsPort = false, peerTls = false } = options
   const hasHttpPorts = tls !== undefined && !kind.isOnePort
-  const names = Array.from({ length: count }, (_, at) => `m${at}`)
+  const names = Array.from({ length: count }, (_, at) => `${options.join ? 'added' : 'm'}${at}`)
   const ports = await Promise.all(
     names.map(async () => ({
       client: await freePort(),
@@ -119,7 +123,8 @@ export async function startCluster(kind, count, options = {}) {
     })),
   )
   const peerUrl = (at) => `${peerTls ? 'https' : 'http'}://127.0.0.1:${ports[at].peer}`
-  const cluster = names.map((name, at) => `${name}=${peerUrl(at)}`).join(',')
+  const others = options.join ? [await options.join(peerUrl(0))] : []
+  const cluster = [...others, ...names.map((name, at) => `${name}=${peerUrl(at)}`)].join(',')
   const directoryOf = (at) =>
     data ?? scratchFile(`${kind.name}-${process.pid}-port${ports[at].client}`)
   for (const [at, name] of names.entries()) {
@@ -143,6 +148,7 @@ export async function startCluster(kind, count, options = {}) {
       `--listen-peer-urls=${peerUrl(at)}`,
       `--initial-advertise-peer-urls=${peerUrl(at)}`,
       `--initial-cluster=${cluster}`,
+      ...(options.join ? ['--initial-cluster-state=existing'] : []),
       ...kind.extra,
       ...flags,
     ]
@@ -151,6 +157,7 @@ export async function startCluster(kind, count, options = {}) {
       name,
       child: start(),
       directory,
+      peerUrl: peerUrl(at),
       port: ports[at].client,
       tlsPort: ports[at].tls,
       httpPort: ports[at].http ?? ports[at].client,
@@ -208,10 +215,16 @@ export const residentBytes = (pid) => memoryBytes(pid, 'VmRSS')
 /** Resident bytes without mapped files, such as the program and etcd's backend. */
 export const anonymousBytes = (pid) => memoryBytes(pid, 'RssAnon')
 
-function cpuSecondsIn(directory) {
+/** Positions of the user time in a stat file, after the program's name. The system time follows. */
+const [OWN_TIME, CHILDREN_TIME] = [11, 13]
+
+function cpuSecondsIn(directory, at = OWN_TIME) {
   const fields = readFileSync(`${directory}/stat`, 'utf8').split(') ')[1].split(' ')
-  return (Number(fields[11]) + Number(fields[12])) / 100
+  return (Number(fields[at]) + Number(fields[at + 1])) / 100
 }
+
+/** Seconds of CPU time that the children of this process had used when they exited. */
+export const exitedChildrenCpuSeconds = () => cpuSecondsIn('/proc/self', CHILDREN_TIME)
 
 /** Seconds of CPU time that all threads of a process have used. */
 export const cpuSeconds = (pid) => cpuSecondsIn(`/proc/${pid}`)
