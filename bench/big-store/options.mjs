@@ -8,8 +8,8 @@ export const options = parseCommandLine({
   positionals: {
     scenarios: {
       type: 'string',
-      choices: ['sizes', 'list', 'list-large', 'list-stalled', 'list-latency', 'store', 'scale'],
-      default: ['sizes', 'list', 'list-large', 'list-stalled', 'list-latency', 'store'],
+      choices: ['sizes', 'list-large', 'list-stalled', 'list-latency', 'store', 'scale'],
+      default: ['sizes', 'list-large', 'list-stalled', 'list-latency', 'store'],
       describe: 'the scenarios to run, each on a new cluster',
     },
   },

@@ -15,7 +15,6 @@ const MEMORY_SAMPLE_MS = 50
 export const valueBytesOf = (scenario) =>
   ({
     sizes: 4 * options.putMebibytes * 2 ** 20,
-    list: 10_000_000,
     'list-large': 42_000_000,
     'list-stalled': 10_000_000,
     'list-latency': 10_000_000,

@@ -27,7 +27,6 @@ var (
 
 var workloads = map[string]func(*v3.Client){
 	"sizes":         putSizes,
-	"list":          listSmallValues,
 	"list-large":    listLargeValues,
 	"list-stalled":  fillLargeList,
 	"list-latency":  measureLatencyDuringLists,

@@ -66,17 +66,6 @@ func listWhole(client *v3.Client, prefix string, count int) {
 	expectCount("keys", len(must(client.Get(ctx, prefix, v3.WithPrefix())).Kvs), count)
 }
 
-func listSmallValues(client *v3.Client) {
-	const count = 10_000
-	concurrently(callers, count, func(index int) { must(client.Put(ctx, fmt.Sprintf("/list/%05d", index), randomValue(1000))) })
-	waitUntilIdle()
-	measure("list 10,000 values of 1 KB, 30 times", func() {
-		for range 30 {
-			listWhole(client, "/list/", count)
-		}
-	})
-}
-
 func listInPages(client *v3.Client, prefix string) (count int) {
 	from, revision := prefix, int64(0)
 	for {
