@@ -84,7 +84,9 @@ export function createEarlyOpsSource(
             member.store.counts.ranges++
             // While a large entry is applied, counting the keys would visit all of them.
             const allowance = { keys: 1, bytes: Number.POSITIVE_INFINITY }
-            member.store.rangeWithin({ key: '\0', end: '\0', limit: 1 }, allowance)
+            // As in etcd, the probe reads no value, so its cost does not depend on the data.
+            const query = { key: '\0', end: '\0', limit: 1, isKeysOnly: true }
+            member.store.rangeWithin(query, allowance)
             resolve()
           }
         }
