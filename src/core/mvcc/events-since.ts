@@ -1,4 +1,5 @@
 import { type Revision, revision } from '../../base/ids.js'
+import { findChanges, type KeyRange, readChanges } from './indexed-events.js'
 import type { Row } from './rows.js'
 import type { StoreClosed } from './store-closed.js'
 import { eventOfRow, type StoreEvent } from './store-event.js'
@@ -20,13 +21,18 @@ export interface EventsWanted {
   readonly bytesMax?: number
   /** Maximum number of events, which can split a revision. Default: no limit. */
   readonly eventsMax?: number
+  /**
+   * The only keys whose events are needed. If the key index finds all their events within
+   * `bytesMax` and `eventsMax`, the read returns just those, regardless of `revisionsMax`.
+   */
+  readonly ranges?: Iterable<KeyRange> | undefined
 }
 
 /** Events of past revisions, or why there are none. */
 export type EventsOutcome =
   | Readonly<{
       kind: 'events'
-      /** In revision order, without gaps. */
+      /** In revision order, without gaps, except for keys outside the `ranges`. */
       events: readonly StoreEvent[]
       /** The revision at which to continue. Everything below it was read. */
       nextRevision: Revision
@@ -46,6 +52,31 @@ export function readEvents(
   wanted: EventsWanted,
   done: (outcome: EventsOutcome) => void,
 ): void {
+  const { from, to, fromSub = 0, ranges, bytesMax = BYTES_MAX } = wanted
+  // A scan reads at least one row for each revision, but reads sequentially.
+  const stepsMax = Math.min(wanted.eventsMax ?? Number.POSITIVE_INFINITY, to - from)
+  const isIndexed = ranges !== undefined && fromSub === 0 && from > state.compactedRevision
+  const changes = isIndexed
+    ? findChanges(state, ranges, { from, to, stepsMax, bytesMax })
+    : undefined
+  const finish = (outcome: EventsOutcome): void =>
+    done(
+      state.isWatchable(from)
+        ? outcome
+        : { kind: 'compacted', compactRevision: revision(state.compactedRevision) },
+    )
+  if (changes === undefined) scanEvents(state, wanted, finish)
+  else
+    readChanges(state, changes, (events) =>
+      finish({ kind: 'events', events, nextRevision: revision(to + 1) }),
+    )
+}
+
+function scanEvents(
+  state: StoreState,
+  wanted: EventsWanted,
+  done: (outcome: EventsOutcome) => void,
+): void {
   const { bytesMax = BYTES_MAX, eventsMax = Number.POSITIVE_INFINITY } = wanted
   const cursor = state.rows.rowCursor(wanted.from, wanted.to, wanted.fromSub)
   const events: StoreEvent[] = []
@@ -54,17 +85,7 @@ export function readEvents(
   let last = 0
   const finish = (next: number, nextSub = 0): void => {
     cursor.close()
-    const compactRevision = state.compactedRevision
-    if (!state.isWatchable(wanted.from)) {
-      done({ kind: 'compacted', compactRevision: revision(compactRevision) })
-    } else {
-      done({
-        kind: 'events',
-        events,
-        nextRevision: revision(next),
-        ...(nextSub > 0 && { nextSub }),
-      })
-    }
+    done({ kind: 'events', events, nextRevision: revision(next), ...(nextSub > 0 && { nextSub }) })
   }
   const onRows = (rows: readonly Row[]): void => {
     for (const row of rows) {

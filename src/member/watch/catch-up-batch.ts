@@ -117,6 +117,11 @@ export class CatchUpBatch {
     return this.#groups.values()
   }
 
+  /** The watched keys: one watcher of each group. */
+  get ranges(): readonly Watcher[] {
+    return Array.from(this.#groups.values(), ({ watchers }) => watchers[0] as Watcher)
+  }
+
   /** All revisions below this one have been added; 0 before the first `take`. */
   get nextRevision(): number {
     return this.#nextRevision

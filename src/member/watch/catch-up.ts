@@ -243,6 +243,8 @@ export class CatchUp {
           threshold('watch/catch-up-events', CATCH_UP_EVENTS_MAX),
           Math.ceil(this.#budgetShareBytes / EVENT_OVERHEAD_BYTES),
         ),
+        // Ranges with too many events for the first read are unlikely to suit a later one.
+        ranges: readCount === 1 ? batch.ranges : undefined,
       },
       (outcome) => {
         if (generation !== this.#generation) return

@@ -1,9 +1,18 @@
 // Goal: a watcher that starts at a past revision gets each event once, in whole revisions, or a
 // compaction error. Method: read a small store in batches.
+import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import type { EventsOutcome } from '../../../src/core/mvcc/events-since.js'
 import type { MvccStore } from '../../../src/core/mvcc/mvcc-store.js'
-import { bytes, NO_LEASE, openFixture, put, remove } from '../../store/backend/store-fixture.js'
+import {
+  bytes,
+  closed,
+  flushed,
+  NO_LEASE,
+  openFixture,
+  put,
+  remove,
+} from '../../store/backend/store-fixture.js'
 
 type Wanted = Parameters<MvccStore['eventsSince']>[0]
 
@@ -64,4 +73,64 @@ test('a compaction during the read fails it', async () => {
   const outcome = read(store, { from: 2, to: 5, revisionsMax: 10 })
   store.compact(5)
   expect(await outcome).toEqual({ kind: 'compacted', compactRevision: 5 })
+})
+
+/** Adds revisions of another key, which make the index cheaper than a scan. */
+function addOtherRevisions(store: MvccStore): void {
+  for (let count = 0; count < 100; count++) put(store, 'other', '')
+}
+
+const eventsOf = (outcome: EventsOutcome) =>
+  outcome.kind === 'events'
+    ? outcome.events.map(({ type, key, modRevision, sub, isCreate, kv }) => {
+        return { type, key, modRevision, sub, isCreate, kv: [...kv] }
+      })
+    : expect.unreachable(outcome.kind)
+
+test('a read of a few keys returns what a scan has for them, and nothing else', async () => {
+  const key = fc.constantFrom('a', 'b', 'c', 'd')
+  const range = fc.record({ key, end: fc.constantFrom('', '', 'b', 'c', 'e') })
+  const change = fc.oneof(range, fc.uniqueArray(key, { minLength: 1 }))
+  const history = fc.record({
+    changes: fc.array(change, { maxLength: 15 }),
+    ranges: fc.array(range, { minLength: 1, maxLength: 3 }),
+    from: fc.integer({ min: 2, max: 10 }),
+    isRestarted: fc.boolean(),
+  })
+  await fc.assert(
+    fc.asyncProperty(history, async ({ changes, ranges, from, isRestarted }) => {
+      const first = await openFixture()
+      for (const [at, one] of changes.entries()) {
+        const transaction = first.store.begin()
+        if (!Array.isArray(one)) transaction.deleteRange(one.key, one.end)
+        else for (const name of one) transaction.put(bytes(name), bytes(`${at}`), NO_LEASE)
+        transaction.end()
+      }
+      addOtherRevisions(first.store)
+      await flushed(first.backend, true)
+      if (isRestarted) await closed(first.backend)
+      const { store } = isRestarted ? await openFixture({ engines: first.engines }) : first
+      store.compact(from - 1)
+      const wanted = { from, to: store.currentRevision, revisionsMax: 1000 }
+      const expected = eventsOf(await read(store, wanted)).filter(({ key: name }) =>
+        ranges.some(({ key: start, end }) => (end ? name >= start && name < end : name === start)),
+      )
+      const outcome = await read(store, { ...wanted, ranges })
+      expect(eventsOf(outcome)).toEqual(expected)
+      expect(outcome).toMatchObject({ nextRevision: wanted.to + 1 })
+    }),
+  )
+})
+
+test('a read of a few keys keeps its limits, and notices a compaction', async () => {
+  const store = await filled()
+  addOtherRevisions(store)
+  const ranges = [{ key: 'b', end: 'e' }]
+  const wanted = { from: 2, to: store.currentRevision, revisionsMax: 1000, ranges }
+  expect(eventsOf(await read(store, wanted))).toHaveLength(4)
+  expect(await read(store, { ...wanted, bytesMax: 1 })).toMatchObject({ nextRevision: 3 })
+  expect(eventsOf(await read(store, { ...wanted, eventsMax: 2 }))).toHaveLength(2)
+  const reading = read(store, wanted)
+  store.compact(4)
+  expect(await reading).toEqual({ kind: 'compacted', compactRevision: 4 })
 })

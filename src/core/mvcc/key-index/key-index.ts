@@ -24,6 +24,16 @@ export interface LiveKeys {
   readonly slots: Uint32Array
 }
 
+/** One revision of one key. */
+export interface KeyChange {
+  readonly key: string
+  readonly main: number
+  readonly sub: number
+  readonly isTombstone: boolean
+  /** Size of the row's value. */
+  readonly rowBytes: number
+}
+
 /** Describes the row of a link. Only the index can tell whether that row is visible. */
 type Links = Pick<RevisionChains, 'main' | 'sub' | 'revisionsOf' | 'rowBytes' | 'isTombstone'>
 
@@ -129,6 +139,22 @@ export class KeyIndex {
     if (this.#isUnlinkedBefore(slot, main + 1, 0)) return this.#created.get(slot) === main
     const link = this.#chains.find(this.#head.get(slot), main)
     return this.#chains.isTombstone(link) && this.#chains.main(link) === main
+  }
+
+  /** The key's changes with `from <= main <= to`, newest first. The index must not change. */
+  *changesOf(slot: number, from: number, to: number): Generator<KeyChange> {
+    const chains = this.#chains
+    const key = this.keyOf(slot)
+    if (this.#isUnlinkedBefore(slot, to + 1, 0) && this.#created.get(slot) >= from) {
+      const [main, sub] = [this.#created.get(slot), -1 - this.#version.get(slot)]
+      yield { key, main, sub, isTombstone: true, rowBytes: tombstoneBytes(key) }
+    }
+    let link = chains.find(this.#head.get(slot), to)
+    for (; link !== 0 && chains.main(link) >= from; link = chains.previous(link)) {
+      const [main, sub] = [chains.main(link), chains.sub(link)]
+      const isTombstone = chains.isTombstone(link)
+      yield { key, main, sub, isTombstone, rowBytes: chains.rowBytes(link) }
+    }
   }
 
   /** The number of the key's rows, and the size of its overwritten and deleted values. */
