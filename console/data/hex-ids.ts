@@ -1,6 +1,8 @@
-/** Formats a 64-bit member or lease id in hex, as `etcdctl` does. */
-
+/** Formats a 64-bit member id in hex, as `etcdctl` does. */
 export const idName = (id: string): string => BigInt.asUintN(64, BigInt(id)).toString(16)
+
+/** Formats a lease id with 16 hex digits, as `etcdctl` does. */
+export const leaseName = (id: string): string => idName(id).padStart(16, '0')
 
 /** Converts a hex lease id to the signed decimal that the gateway takes. */
 export function leaseOfName(name: string): string {

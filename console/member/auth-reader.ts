@@ -23,7 +23,11 @@ export interface RoleEntry {
   readonly permissions: readonly RolePermission[]
 }
 
-const TYPES = { READ: 'read', WRITE: 'write', READWRITE: 'read and write' } as const
+export const PERMISSION_TYPES = {
+  READ: 'read',
+  WRITE: 'write',
+  READWRITE: 'read and write',
+} as const
 
 export async function readUser(calls: MemberClient, name: string): Promise<UserEntry> {
   const { roles = [] } = await calls.call<{ roles?: string[] }>('auth/user/get', { name })
@@ -33,7 +37,7 @@ export async function readUser(calls: MemberClient, name: string): Promise<UserE
 export async function readRole(calls: MemberClient, name: string): Promise<RoleEntry> {
   const { perm = [] } = await calls.call<{ perm?: Permission[] }>('auth/role/get', { role: name })
   const permissions = perm.map(({ permType = 'READ', key, range_end }) => ({
-    type: TYPES[permType],
+    type: PERMISSION_TYPES[permType],
     key: fromBase64(key),
     end: fromBase64(range_end),
   }))

@@ -57,19 +57,29 @@ export function healthOf(state: ClusterState): ClusterHealth {
 /** The sort key: members that have not started yet come last. */
 const sortKey = ({ name = '', ID }: MemberEntry): string => (name === '' ? `\uffff${ID}` : name)
 
+/** Lists the members with a serializable read, which needs no quorum. */
+export async function readMembers(
+  calls: MemberClient,
+  signal?: AbortSignal,
+): Promise<readonly MemberEntry[]> {
+  const request = { linearizable: false }
+  return (
+    (await calls.call<MemberListResponse>('cluster/member/list', request, signal)).members ?? []
+  )
+}
+
 export async function readCluster(
   calls: MemberClient,
   signal?: AbortSignal,
 ): Promise<ClusterState> {
   const [status, list, health, metrics] = await Promise.all([
     calls.call<StatusResponse>('maintenance/status', {}, signal),
-    // Serializable, so that it works without a quorum.
-    calls.call<MemberListResponse>('cluster/member/list', { linearizable: false }, signal),
+    readMembers(calls, signal),
     readHealth(calls, signal),
     readMetrics(calls, signal),
   ])
   const alarms = alarmsOf(status.errors ?? [])
-  const members = [...(list.members ?? [])].sort((a, b) => (sortKey(a) < sortKey(b) ? -1 : 1))
+  const members = list.toSorted((a, b) => (sortKey(a) < sortKey(b) ? -1 : 1))
   return { status, members, alarms, health, metrics }
 }
 

@@ -2,6 +2,7 @@
  * The console's client for the JSON gateway and the HTTP endpoints of the member that served it.
  */
 
+import { QUORUM_REMEDY } from '../../src/diagnosis/check-members.js'
 import type { Header, WatchResponse } from './messages.js'
 import {
   CallFailure,
@@ -72,10 +73,18 @@ export class MemberClient {
   /** Rejects with the reason when the name or the password is wrong. */
   async authenticate(name: string, password: string): Promise<Login> {
     const body = JSON.stringify({ name, password })
-    const response = await this.#send('v3/auth/authenticate', { method: 'POST', body })
+    const response = await this.#send('v3/auth/authenticate', {
+      method: 'POST',
+      body,
+      signal: withTimeout(undefined),
+    })
     const text = await textOf(response)
     if (!response.ok) {
       const failure = failureOf(response.status, text)
+      if (failure.kind === 'late') {
+        const advice = `Signing in needs a quorum, because it is a write. If the cluster has lost its quorum, ${QUORUM_REMEDY}.`
+        throw new CallFailure('late', `${advice} (${failure.message})`)
+      }
       if (!failure.message.endsWith('no password user')) throw failure
       throw new CallFailure('refused', noPasswordAdvice(name))
     }
@@ -195,7 +204,7 @@ export class MemberClient {
 }
 
 /** `etcdctl user passwd` succeeds for such a user, as in etcd, but sets no password. */
-const noPasswordAdvice = (name: string): string =>
+export const noPasswordAdvice = (name: string): string =>
   `The user "${name}" was created without a password, for client certificates only, and cannot get one later. Create another user with "etcdctl user add NAME", give it a role with "etcdctl user grant-role NAME ROLE", and sign in as that user.`
 
 const isTimeout = (reason: unknown): boolean =>

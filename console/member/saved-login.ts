@@ -50,8 +50,9 @@ export class SavedLogin {
     return this.#saved
   }
 
+  /** The previous login of this tab expires. */
   save(login: Login): void {
-    this.#forget()
+    this.expire()
     const saved = { ...login, id: Math.random().toString(36).slice(2) }
     ignoringErrors(() => {
       this.#setIds(login.user, [...(this.#ids(login.user) ?? []), saved.id].slice(-LOGINS_MAX))

@@ -79,25 +79,33 @@ interface FillOptions extends ViewOptions {
   readonly load: () => Promise<readonly Child[]>
 }
 
+/** The latest fill of each region. An earlier one that responds later must not overwrite it. */
+const latestFills = new WeakMap<HTMLElement, symbol>()
+
 /** Fills a region with the result of `load`, or with its error. */
 export async function fill(options: FillOptions): Promise<void> {
   const { region, load, page, signal } = options
+  const id = Symbol()
+  latestFills.set(region, id)
+  const isLatest = (): boolean => latestFills.get(region) === id
   region.setAttribute('aria-busy', 'true')
   const loading = setTimeout(() => {
-    region.replaceChildren(h('p', { class: 'state', role: 'status' }, 'Loading…'))
+    if (isLatest()) region.replaceChildren(h('p', { class: 'state', role: 'status' }, 'Loading…'))
   }, LOADING_DELAY_MS)
   try {
     const children = await load()
-    if (!signal.aborted) region.replaceChildren(...present(children))
+    if (isLatest() && !signal.aborted) region.replaceChildren(...present(children))
   } catch (error) {
-    if (signal.aborted || isAborted(error)) return
-    const again = (): void => void fill(options)
+    if (!isLatest() || signal.aborted || isAborted(error)) return
+    const again = (): void => {
+      if (isLatest()) void fill(options)
+    }
     region.replaceChildren(failureBox(error, again))
     if (error instanceof CallFailure && error.kind === 'unreachable')
       page.whenReachable(again, signal)
   } finally {
     clearTimeout(loading)
-    region.removeAttribute('aria-busy')
+    if (isLatest()) region.removeAttribute('aria-busy')
   }
 }
 

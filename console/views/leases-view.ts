@@ -1,24 +1,34 @@
 import { writeAddress } from '../data/address.js'
 import { fromBase64 } from '../data/byte-string.js'
 import { countOf, durationText } from '../data/format-numbers.js'
-import { idName, leaseOfName } from '../data/hex-ids.js'
+import { leaseName, leaseOfName } from '../data/hex-ids.js'
 import { nameOfKey } from '../data/keys/key-name.js'
-import type { MemberClient } from '../member/member-client.js'
+import { readLease, renewLease } from '../member/lease-reader.js'
+import { CallFailure } from '../member/member-client.js'
 import type { LeasesResponse, StatusResponse, TimeToLiveResponse } from '../member/messages.js'
-import { button, h, labelled, link, row, table } from '../page/elements.js'
+import { button, type Child, h, labelled, link, row, table } from '../page/elements.js'
 import { showFormDialog } from '../page/form-dialog.js'
-import { emptyBox, fill, isAborted, messageOf, type View, type ViewOptions } from '../page/view.js'
+import { emptyBox, fill, type View, type ViewOptions } from '../page/view.js'
+import { leaseCountdowns } from './lease-countdowns.js'
 
 /** Limited because each lease takes a separate TimeToLive request. */
 const SHOWN_LEASES = 100
 const SHOWN_KEYS = 200
+const GONE = 'This lease has expired or was revoked.'
+const NO_LIST =
+  'Your user may not list the leases, because that needs read permission for the keys of all leases. Enter a lease ID above, or follow the Lease link of a key.'
+const COLUMNS = ['Lease', 'Remaining TTL', 'Granted TTL', '']
 
-const timeToLive = (calls: MemberClient, ID: string, keys: boolean): Promise<TimeToLiveResponse> =>
-  calls.call('lease/timetolive', { ID, keys })
+/** Resolves to undefined if the user lacks the permission for a call. */
+const unlessDenied = <Result>(call: Promise<Result>): Promise<Result | undefined> =>
+  call.catch((error: unknown) => {
+    if (error instanceof CallFailure && error.kind === 'denied') return undefined
+    throw error
+  })
 
 function leaderlessList(ids: readonly string[], count: number): HTMLElement[] {
   const text = `This member has no leader, so the TTLs are unknown. It has ${countOf(count, 'lease')}.`
-  const rows = ids.map((id) => row(h('span', { class: 'code' }, idName(id))))
+  const rows = ids.map((id) => row(h('span', { class: 'code' }, leaseName(id))))
   return [h('p', { class: 'state weak' }, text), table('Leases', ['Lease'], rows)]
 }
 
@@ -28,128 +38,97 @@ export function createLeasesView(options: ViewOptions): View {
   const { calls } = page
   const all = h('section', { class: 'card' })
   const one = h('section', { class: 'card', hidden: true })
-  const clocks = new Map<HTMLElement, number>()
+  const countdown = leaseCountdowns(options)
 
-  /** A live countdown. */
-  const clock = ({ TTL = '0' }: TimeToLiveResponse): HTMLElement => {
-    const element = h('span', {}, durationText(Number(TTL)))
-    clocks.set(element, performance.now() + Number(TTL) * 1000)
-    return element
-  }
-  const tick = setInterval(() => {
-    for (const [element, endMs] of clocks) {
-      const left = (endMs - performance.now()) / 1000
-      element.textContent = left > 0 ? durationText(left) : 'expired'
-      if (left <= 0) clocks.delete(element)
-    }
-  }, 1000)
-  signal.addEventListener('abort', () => clearInterval(tick))
-
-  const revoke = async (id: string): Promise<void> => {
-    const { keys = [] } = await timeToLive(calls, id, true)
+  const revoke = async (ID: string): Promise<void> => {
+    const lease = await readLease(calls, { ID, keys: true }, signal)
+    if (lease === undefined) return report(GONE)
+    const keys = countOf(lease.keys?.length ?? 0, 'key')
     const isDone = await showFormDialog({
-      title: `Revoke lease ${idName(id)}?`,
-      text: [
-        h('p', {}, `This deletes ${countOf(keys.length, 'key')} immediately. It cannot be undone.`),
-      ],
+      title: `Revoke lease ${leaseName(ID)}?`,
+      text: [h('p', {}, `This deletes ${keys} immediately. It cannot be undone.`)],
       action: 'Revoke',
       isDangerous: true,
-      submit: () => calls.call('lease/revoke', { ID: id }),
+      submit: () => calls.call('lease/revoke', { ID }),
     })
-    if (!isDone) return
-    page.notify('The lease was revoked.')
-    load()
+    if (isDone) report('The lease was revoked.')
   }
-  const renew = async (id: string): Promise<void> => {
-    const end = new AbortController()
-    for await (const _ of calls.stream('lease/keepalive', { ID: id }, end.signal)) break
-    end.abort()
-    page.notify('The lease was renewed.')
+  const renew = async (ID: string): Promise<void> =>
+    report((await renewLease(calls, ID, signal)) ? 'The lease was renewed.' : GONE)
+  const report = (outcome: string): void => {
+    page.notify(outcome)
     load()
   }
   const leaseRow = (lease: TimeToLiveResponse): HTMLElement => {
     const { ID, grantedTTL = '0' } = lease
-    const act = (run: (id: string) => Promise<void>) => () =>
-      run(ID).catch((error: unknown) => isAborted(error) || page.notify(messageOf(error)))
     return row(
-      link(idName(ID), writeAddress('leases', { id: idName(ID) }), { class: 'code' }),
-      clock(lease),
+      link(leaseName(ID), writeAddress('leases', { id: leaseName(ID) }), { class: 'code' }),
+      countdown(lease),
       durationText(Number(grantedTTL)),
       h(
         'div',
         { class: 'bar' },
-        button('Renew', act(renew)),
-        button('Revoke…', act(revoke), { class: 'danger' }),
+        button('Renew', () => renew(ID)),
+        button('Revoke…', () => revoke(ID), { class: 'danger' }),
       ),
     )
   }
-  const load = (): void => {
-    clocks.clear()
-    void fill({
-      ...options,
-      region: all,
-      load: async () => {
-        const { leases = [] } = await calls.call<LeasesResponse>('lease/leases', {}, signal)
-        if (leases.length === 0) return [emptyBox('There are no leases.')]
-        const ids = leases.slice(0, SHOWN_LEASES).map(({ ID }) => ID)
-        // Only the leader knows the TTLs.
-        const { leader } = await calls.call<StatusResponse>('maintenance/status', {}, signal)
-        if (leader === undefined) return leaderlessList(ids, leases.length)
-        const found = await Promise.all(ids.map((id) => timeToLive(calls, id, false)))
-        const alive = found.filter(({ TTL = '0' }) => Number(TTL) >= 0)
-        const rest = leases.length - ids.length
-        return [
-          table('Leases', ['Lease', 'Remaining TTL', 'Granted TTL', ''], alive.map(leaseRow)),
-          rest > 0 &&
-            h(
-              'p',
-              { class: 'note' },
-              `${countOf(rest, 'more lease')} not shown. Search for a lease by its ID.`,
-            ),
-        ]
-      },
-    })
-    if (shownId !== undefined) showOne(shownId)
+  const listContent = async (): Promise<Child[]> => {
+    const list = await unlessDenied(calls.call<LeasesResponse>('lease/leases', {}, signal))
+    if (list === undefined) return [emptyBox(NO_LIST)]
+    const { leases = [] } = list
+    if (leases.length === 0) return [emptyBox('There are no leases.')]
+    const ids = leases.slice(0, SHOWN_LEASES).map(({ ID }) => ID)
+    // Only the leader knows the TTLs.
+    const { leader } = await calls.call<StatusResponse>('maintenance/status', {}, signal)
+    if (leader === undefined) return leaderlessList(ids, leases.length)
+    const found = await Promise.all(ids.map((ID) => readLease(calls, { ID }, signal)))
+    const rest = leases.length - ids.length
+    const more = `${countOf(rest, 'more lease')} not shown. Search for a lease by its ID.`
+    return [
+      table('Leases', COLUMNS, found.filter((lease) => lease !== undefined).map(leaseRow)),
+      rest > 0 && h('p', { class: 'note' }, more),
+    ]
   }
-  const showOne = (name: string): void => {
-    void fill({
-      ...options,
-      region: one,
-      load: async () => {
-        const lease = await timeToLive(calls, leaseOfName(name), true)
-        const title = h('h2', {}, `Lease ${name}`)
-        if (Number(lease.TTL ?? '0') < 0)
-          return [title, emptyBox('This lease has expired or was revoked.')]
-        const keys = (lease.keys ?? []).map(fromBase64)
-        const links = keys
-          .slice(0, SHOWN_KEYS)
-          .map((key) =>
-            h('li', {}, link(nameOfKey(key), writeAddress('keys', { key }), { class: 'code' })),
-          )
-        return [
-          title,
-          h(
-            'p',
-            {},
-            'Expires in ',
-            clock(lease),
-            `, with ${countOf(keys.length, 'key')} attached.`,
-          ),
-          h('ul', {}, ...links),
-          keys.length > links.length &&
-            h('p', { class: 'note' }, `Showing the first ${SHOWN_KEYS}.`),
-        ]
-      },
-    })
+  const leaseContent = async (name: string): Promise<Child[]> => {
+    const ID = leaseOfName(name)
+    const lease = await readLease(calls, { ID, keys: true }, signal)
+    const title = h('h2', {}, `Lease ${leaseName(ID)}`)
+    if (lease === undefined) return [title, emptyBox(GONE)]
+    const { keys = [] } = lease
+    const links = keys
+      .slice(0, SHOWN_KEYS)
+      .map(fromBase64)
+      .map((key) =>
+        h('li', {}, link(nameOfKey(key), writeAddress('keys', { key }), { class: 'code' })),
+      )
+    return [
+      title,
+      table('Selected lease', COLUMNS, [leaseRow(lease)]),
+      h('h3', {}, `${countOf(keys.length, 'key')} attached`),
+      h('ul', {}, ...links),
+      keys.length > links.length && h('p', { class: 'note' }, `Showing the first ${SHOWN_KEYS}.`),
+    ]
+  }
+  const load = (): void => {
+    const id = shownId
+    one.hidden = id === undefined
+    if (id !== undefined) void fill({ ...options, region: one, load: () => leaseContent(id) })
+    void fill({ ...options, region: all, load: listContent })
   }
   const grant = async (): Promise<void> => {
+    let id = ''
     const isDone = await showFormDialog({
       title: 'New lease',
       fields: [{ name: 'TTL', label: 'TTL in seconds', type: 'number', value: '60' }],
       action: 'Grant',
-      submit: ({ TTL = '' }) => calls.call('lease/grant', { TTL }),
+      submit: async ({ TTL = '' }) => {
+        id = leaseName((await calls.call<{ ID: string }>('lease/grant', { TTL })).ID)
+      },
     })
-    if (isDone) load()
+    if (!isDone) return
+    page.notify(`The lease ${id} was granted.`)
+    if (!signal.aborted) page.go(writeAddress('leases', { id }))
   }
   const search = h('input', {
     id: 'lease',
@@ -162,7 +141,6 @@ export function createLeasesView(options: ViewOptions): View {
     page.go(writeAddress('leases', { id: search.value.trim() }))
   }
   let shownId: string | undefined
-  load()
   return {
     element: h(
       'div',
@@ -182,8 +160,7 @@ export function createLeasesView(options: ViewOptions): View {
     show({ id }) {
       shownId = id
       search.value = id ?? ''
-      one.hidden = id === undefined
-      if (id !== undefined) showOne(id)
+      load()
     },
   }
 }

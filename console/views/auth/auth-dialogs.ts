@@ -1,14 +1,26 @@
 import { type ByteString, prefixEnd, toBase64 } from '../../data/byte-string.js'
 import { keyOfName } from '../../data/keys/key-name.js'
 import { rangeText } from '../../data/keys/key-range.js'
-import type { AuthState, RolePermission } from '../../member/auth-reader.js'
+import { nameText } from '../../data/user-name.js'
+import {
+  type AuthState,
+  PERMISSION_TYPES,
+  type RolePermission,
+  readRole,
+  readUser,
+} from '../../member/auth-reader.js'
+import { CallFailure, noPasswordAdvice } from '../../member/member-client.js'
 import { h } from '../../page/elements.js'
 import { type FormDialogOptions, type FormField, showFormDialog } from '../../page/form-dialog.js'
 import type { Page } from '../../page/view.js'
+import { newPassword, passwordFields } from './password-fields.js'
 
 const ROOT = 'root'
 const NAME = { name: 'name', label: 'Name' } as const
-const PASSWORD = { name: 'password', label: 'Password', type: 'password' } as const
+const NEEDS_ROOT =
+  'While authentication is enabled, the user root must exist and have the role root. Disable authentication first.'
+
+type KeyRange = Pick<RolePermission, 'key' | 'end'>
 
 export interface AuthDialogsOptions {
   readonly page: Page
@@ -22,6 +34,12 @@ export function authDialogs({ page, state, onDone }: AuthDialogsOptions) {
   const ask = async (dialogOptions: FormDialogOptions): Promise<void> => {
     if (await showFormDialog(dialogOptions)) onDone()
   }
+  const explainRoot = async (): Promise<void> => {
+    const text = [h('p', {}, NEEDS_ROOT)]
+    await showFormDialog({ title: 'root is required', text, action: 'Close', isNotice: true })
+  }
+  const isRequired = (...names: readonly string[]): boolean =>
+    state.isEnabled && names.every((name) => name === ROOT)
   const confirm = (title: string, action: string, submit: () => Promise<unknown>): Promise<void> =>
     ask({ title, action, submit, isDangerous: true })
   const confirmDeletion = (title: string, submit: () => Promise<unknown>): Promise<void> =>
@@ -35,29 +53,53 @@ export function authDialogs({ page, state, onDone }: AuthDialogsOptions) {
   const choice = (name: string, label: string, names: readonly string[]): FormField => ({
     name,
     label,
-    options: names.map((one) => [one, one]),
+    options: names.map((one) => [one, nameText(one)]),
   })
 
-  /** etcd requires a user root with the role root before authentication can be enabled. */
+  /**
+   * Authentication needs a user root with the role root. An existing root is created again, because
+   * the API neither reveals that a user was created without a password nor gives it one.
+   */
   const turnOn = async (password: string): Promise<void> => {
-    const root = state.users.find(({ name }) => name === ROOT)
-    if (root === undefined) await calls.call('auth/user/add', { name: ROOT, password })
-    else if (password !== '') await calls.call('auth/user/changepw', { name: ROOT, password })
-    if (!state.roles.some(({ name }) => name === ROOT)) {
-      await calls.call('auth/role/add', { name: ROOT })
-    }
-    if (root?.roles.includes(ROOT) !== true) {
-      await calls.call('auth/user/grant', { user: ROOT, role: ROOT })
-    }
+    const { users = [] } = await calls.call<{ users?: string[] }>('auth/user/list')
+    const { roles = [] } = await calls.call<{ roles?: string[] }>('auth/role/list')
+    const granted = users.includes(ROOT) ? (await readUser(calls, ROOT)).roles : []
+    if (!roles.includes(ROOT)) await calls.call('auth/role/add', { name: ROOT })
+    if (users.includes(ROOT)) await calls.call('auth/user/delete', { name: ROOT })
+    await calls.call('auth/user/add', { name: ROOT, password })
+    for (const role of new Set([ROOT, ...granted]))
+      await calls.call('auth/user/grant', { user: ROOT, role })
     await calls.call('auth/enable')
-    if (password !== '') await page.sessions.authenticate(ROOT, password)
+    await page.sessions.authenticate(ROOT, password)
+  }
+  const changePassword = async (name: string, password: string): Promise<void> => {
+    await calls.call('auth/user/changepw', { name, password })
+    // The change ends the user's tokens. It also succeeds, without effect, for a user that was
+    // created without a password, which only a sign-in reveals.
+    if (name === calls.user) await page.sessions.authenticate(name, password)
+    else if (state.isEnabled) {
+      await calls.authenticate(name, password).catch((error: unknown) => {
+        if (error instanceof CallFailure && error.message === noPasswordAdvice(name)) throw error
+      })
+    }
+    page.notify(`The password of ${nameText(name)} was changed.`)
+  }
+  /** A role has one permission per range, so a grant would replace the earlier one. */
+  const grantPermission = async (name: string, type: string, range: KeyRange): Promise<void> => {
+    const { permissions } = await readRole(calls, name)
+    const before = permissions.find(({ key, end }) => key === range.key && end === range.end)
+    const both = before === undefined || before.type === type ? type : 'read and write'
+    const permType = Object.entries(PERMISSION_TYPES).find(([, text]) => text === both)?.[0]
+    const perm = { permType, key: toBase64(range.key), range_end: toBase64(range.end) }
+    await calls.call('auth/role/grant', { name, perm })
+    page.notify(`${nameText(name)} may now ${both} ${rangeText(range.key, range.end)}`)
   }
 
   return {
     turnOn() {
       const hasRoot = state.users.some(({ name }) => name === ROOT)
       const hint = hasRoot
-        ? 'Leave it empty to keep the current password.'
+        ? 'It replaces the current password of root. To keep that password, enter it.'
         : 'Store it safely: only root can disable authentication.'
       return ask({
         title: 'Enable authentication?',
@@ -73,10 +115,10 @@ export function authDialogs({ page, state, onDone }: AuthDialogsOptions) {
             'Clients of the v2 API will need a user with the root role, unless v2 authentication is enabled.',
           ),
         ],
-        fields: [{ ...PASSWORD, label: 'Password for the root user', isOptional: hasRoot, hint }],
+        fields: passwordFields('Password for the root user', hint),
         action: 'Enable',
         isDangerous: true,
-        submit: ({ password = '' }) => turnOn(password),
+        submit: async (given) => turnOn(newPassword(given)),
       })
     },
     turnOff: () =>
@@ -93,22 +135,33 @@ export function authDialogs({ page, state, onDone }: AuthDialogsOptions) {
     addUser: () =>
       ask({
         title: 'New user',
-        fields: [NAME, PASSWORD],
+        fields: [NAME, ...passwordFields('Password')],
         action: 'Create',
-        submit: (user) => calls.call('auth/user/add', user),
+        submit: async (given) => {
+          const name = newName(given)
+          await calls.call('auth/user/add', { name, password: newPassword(given) })
+          page.notify(`The user ${nameText(name)} was created.`)
+        },
       }),
     deleteUser: (name: string) =>
-      confirmDeletion(`Delete the user ${name}?`, () => calls.call('auth/user/delete', { name })),
+      isRequired(name)
+        ? explainRoot()
+        : confirmDeletion(`Delete the user ${nameText(name)}?`, () =>
+            calls.call('auth/user/delete', { name }),
+          ),
     changePassword: (name: string) =>
       ask({
-        title: `New password for ${name}`,
-        fields: [PASSWORD],
+        title: `New password for ${nameText(name)}`,
+        fields: passwordFields(
+          'Password',
+          'A user that was created without a password cannot get one.',
+        ),
         action: 'Change',
-        submit: ({ password }) => calls.call('auth/user/changepw', { name, password }),
+        submit: async (given) => changePassword(name, newPassword(given)),
       }),
     grantRole: (user: string) =>
       ask({
-        title: `Grant a role to ${user}`,
+        title: `Grant a role to ${nameText(user)}`,
         fields: [
           choice(
             'role',
@@ -120,30 +173,33 @@ export function authDialogs({ page, state, onDone }: AuthDialogsOptions) {
         submit: ({ role }) => calls.call('auth/user/grant', { user, role }),
       }),
     revokeRole: (name: string, role: string) =>
-      confirm(`Revoke the role ${role} from ${name}?`, 'Revoke', () =>
-        calls.call('auth/user/revoke', { name, role }),
-      ),
+      isRequired(name, role)
+        ? explainRoot()
+        : confirm(`Revoke the role ${nameText(role)} from ${nameText(name)}?`, 'Revoke', () =>
+            calls.call('auth/user/revoke', { name, role }),
+          ),
     addRole: () =>
       ask({
         title: 'New role',
         fields: [NAME],
         action: 'Create',
-        submit: (role) => calls.call('auth/role/add', role),
+        submit: async (given) => calls.call('auth/role/add', { name: newName(given) }),
       }),
     deleteRole: (role: string) =>
-      confirmDeletion(`Delete the role ${role}?`, () => calls.call('auth/role/delete', { role })),
+      isRequired(role)
+        ? explainRoot()
+        : confirmDeletion(`Delete the role ${nameText(role)}?`, () =>
+            calls.call('auth/role/delete', { role }),
+          ),
     grantPermission: (name: string) =>
       ask({
-        title: `Grant a permission to ${name}`,
+        title: `Grant a permission to ${nameText(name)}`,
         fields: [
           {
-            name: 'permType',
+            name: 'type',
             label: 'Permission',
-            options: [
-              ['READ', 'read'],
-              ['WRITE', 'write'],
-              ['READWRITE', 'read and write'],
-            ],
+            options: Object.values(PERMISSION_TYPES).map((type) => [type, type]),
+            hint: 'It adds to the role’s permission for the same keys. To reduce that, revoke it first.',
           },
           {
             name: 'range',
@@ -161,23 +217,27 @@ export function authDialogs({ page, state, onDone }: AuthDialogsOptions) {
           },
         ],
         action: 'Grant',
-        submit: ({ permType, range = '', key = '' }) =>
-          calls.call('auth/role/grant', {
-            name,
-            perm: { permType, ...rangeOf(range, keyOfName(key)) },
-          }),
+        submit: async ({ type = '', range = '', key = '' }) =>
+          grantPermission(name, type, rangeOf(range, keyOfName(key))),
       }),
     revokePermission: (role: string, { key, end }: RolePermission) =>
-      confirm(`Revoke the permission of ${role} for ${rangeText(key, end)}?`, 'Revoke', () =>
-        calls.call('auth/role/revoke', { role, key: toBase64(key), range_end: toBase64(end) }),
+      confirm(
+        `Revoke the permission of ${nameText(role)} for ${rangeText(key, end)}?`,
+        'Revoke',
+        () =>
+          calls.call('auth/role/revoke', { role, key: toBase64(key), range_end: toBase64(end) }),
       ),
   }
 }
 
-function rangeOf(kind: string, key: ByteString): Readonly<Record<string, string>> {
-  if (kind === 'key') {
-    if (key === '') throw new Error('The key must not be empty.')
-    return { key: toBase64(key) }
-  }
-  return { key: toBase64(key === '' ? '\0' : key), range_end: toBase64(prefixEnd(key)) }
+/** A space at either end is almost always a typing error. */
+function newName({ name = '' }: Readonly<Record<string, string>>): string {
+  if (name !== name.trim()) throw new Error('The name must not start or end with a space.')
+  return name
+}
+
+function rangeOf(kind: string, key: ByteString): KeyRange {
+  if (kind !== 'key') return { key: key === '' ? '\0' : key, end: prefixEnd(key) }
+  if (key === '') throw new Error('The key must not be empty.')
+  return { key, end: '' }
 }

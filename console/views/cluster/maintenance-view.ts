@@ -1,13 +1,16 @@
 import { writeAddress } from '../../data/address.js'
+import type { Alarm } from '../../data/cluster/alarms.js'
 import { sanitizeFileName } from '../../data/files/file-name.js'
 import { countText, sizeText } from '../../data/format-numbers.js'
 import { idName } from '../../data/hex-ids.js'
 import {
   type ClusterState,
   healthOf,
+  isConnected,
   nameOfMember,
   readCluster,
 } from '../../member/cluster-reader.js'
+import type { MemberEntry, StatusResponse } from '../../member/messages.js'
 import { needsV2User, readSnapshot } from '../../member/snapshot-reader.js'
 import { button, type Child, download, h, link } from '../../page/elements.js'
 import { showFormDialog } from '../../page/form-dialog.js'
@@ -49,33 +52,43 @@ interface CardOptions extends ViewOptions {
   readonly reload: () => void
 }
 
-function alarmsCard({ page, state, reload }: CardOptions): HTMLElement | undefined {
+function alarmsCard({ page, signal, state, reload }: CardOptions): HTMLElement | undefined {
   if (state.alarms.length === 0) return undefined
-  const rows = state.alarms.map(({ memberID = '0', alarm }) => {
-    const disarm = async (): Promise<void> => {
-      const isDone = await showFormDialog({
-        title: `Disarm ${alarm}?`,
-        text: [
-          h(
-            'p',
-            {},
-            'The cluster will accept writes again. The alarm returns if its cause remains.',
-          ),
-        ],
+  const nameOf = ({ memberID, alarm }: Alarm): string =>
+    `${alarm} on ${nameOfMember(state, memberID)}`
+  /** Undefined = all alarms that are active now. */
+  const disarm = async (only: Alarm | undefined): Promise<void> => {
+    const { alarms } = await readCluster(page.calls, signal)
+    const chosen = alarms.filter(
+      (one) => only === undefined || (one.alarm === only.alarm && one.memberID === only.memberID),
+    )
+    const others = alarms.filter((one) => !chosen.includes(one))
+    const effect =
+      others.length === 0
+        ? 'The cluster will accept writes again. An alarm returns if its cause remains.'
+        : `Writes will still be rejected, because these alarms remain: ${others.map(nameOf).join(', ')}.`
+    if (chosen.length > 0) {
+      await showFormDialog({
+        title: `Disarm ${chosen.map(nameOf).join(', ')}?`,
+        text: [h('p', {}, effect)],
         action: 'Disarm',
-        submit: () =>
-          page.calls.call('maintenance/alarm', { action: 'DEACTIVATE', memberID, alarm }),
+        submit: async () => {
+          for (const one of chosen)
+            await page.calls.call('maintenance/alarm', { action: 'DEACTIVATE', ...one })
+        },
       })
-      if (isDone) reload()
     }
-    return h(
+    reload()
+  }
+  const rows = state.alarms.map((one) =>
+    h(
       'p',
       {},
-      h('span', { class: 'mark bad' }, alarm),
-      ` ${nameOfMember(state, memberID)} `,
-      button('Disarm…', disarm),
-    )
-  })
+      h('span', { class: 'mark bad' }, one.alarm),
+      ` ${nameOfMember(state, one.memberID)} `,
+      button('Disarm…', () => disarm(one)),
+    ),
+  )
   return card(
     'Alarms',
     h(
@@ -84,6 +97,7 @@ function alarmsCard({ page, state, reload }: CardOptions): HTMLElement | undefin
       'NOSPACE: delete keys and compact, then disarm. CORRUPT: first follow the finding on the Cluster page.',
     ),
     ...rows,
+    rows.length > 1 && button('Disarm all…', () => disarm(undefined)),
   )
 }
 
@@ -154,9 +168,10 @@ function snapshotCard({ page, signal, state }: CardOptions): HTMLElement {
   )
 }
 
-function compactCard({ page, state, reload }: CardOptions): HTMLElement {
-  const { revision = '0' } = state.status.header
+function compactCard({ page, signal, reload }: CardOptions): HTMLElement {
   const compact = async (): Promise<void> => {
+    const { header } = await page.calls.call<StatusResponse>('maintenance/status', {}, signal)
+    const { revision = '0' } = header
     const isDone = await showFormDialog({
       title: 'Compact the history?',
       text: [
@@ -166,7 +181,15 @@ function compactCard({ page, state, reload }: CardOptions): HTMLElement {
           'Older versions are deleted permanently, so earlier deletions can no longer be undone. Current values are kept.',
         ),
       ],
-      fields: [{ name: 'revision', label: 'Up to revision', type: 'number', value: revision }],
+      fields: [
+        {
+          name: 'revision',
+          label: 'Up to revision',
+          type: 'number',
+          value: revision,
+          hint: `The current revision is ${countText(revision)}.`,
+        },
+      ],
       action: 'Compact',
       isDangerous: true,
       submit: (given) =>
@@ -178,11 +201,7 @@ function compactCard({ page, state, reload }: CardOptions): HTMLElement {
   }
   return card(
     'Compact',
-    h(
-      'p',
-      {},
-      `Old versions of keys are kept until a compaction. The current revision is ${countText(revision)}.`,
-    ),
+    h('p', {}, 'Old versions of keys are kept until a compaction.'),
     button('Compact…', compact),
   )
 }
@@ -217,9 +236,15 @@ function defragmentCard({ page, state, reload }: CardOptions): HTMLElement {
   )
 }
 
-function leaderCard({ page, state, reload }: CardOptions): HTMLElement {
+/** The voters that can take over from the leader. */
+const successorsOf = (state: ClusterState): readonly MemberEntry[] =>
+  state.members.filter(
+    ({ ID, isLearner }) =>
+      ID !== state.status.leader && isLearner !== true && isConnected(state, ID) !== false,
+  )
+
+function leaderCard({ page, signal, state, reload }: CardOptions): HTMLElement {
   const { leader, header } = state.status
-  const others = state.members.filter(({ ID, isLearner }) => ID !== leader && isLearner !== true)
   if (leader === undefined)
     return card('Transfer leadership', h('p', {}, 'This member has no leader.'))
   if (leader !== header.member_id) {
@@ -236,6 +261,9 @@ function leaderCard({ page, state, reload }: CardOptions): HTMLElement {
     )
   }
   const move = async (): Promise<void> => {
+    const current = await readCluster(page.calls, signal)
+    const others = successorsOf(current)
+    if (current.status.leader !== leader || others.length === 0) return reload()
     const isDone = await showFormDialog({
       title: 'Transfer leadership?',
       text: [h('p', {}, 'Writes pause briefly during the transfer.')],
@@ -253,13 +281,10 @@ function leaderCard({ page, state, reload }: CardOptions): HTMLElement {
     page.notify('Leadership was transferred.')
     reload()
   }
+  const isAlone = successorsOf(state).length === 0
   return card(
     'Transfer leadership',
-    h(
-      'p',
-      {},
-      others.length === 0 ? 'There is no other voting member.' : 'This member is the leader.',
-    ),
-    button('Transfer…', move, { disabled: others.length === 0 }),
+    h('p', {}, isAlone ? 'No other voting member is connected.' : 'This member is the leader.'),
+    button('Transfer…', move, { disabled: isAlone }),
   )
 }

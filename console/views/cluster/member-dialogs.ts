@@ -1,15 +1,21 @@
 import { votesText } from '../../data/cluster/quorum.js'
+import {
+  checkStartSettings,
+  type StartSettings,
+  startCommand,
+  urlsIn,
+} from '../../data/cluster/start-command.js'
 import { idName } from '../../data/hex-ids.js'
-import { shellWord } from '../../data/shell-word.js'
 import {
   type ClusterState,
   isConnected,
   nameOfMember,
+  readMembers,
   votersOf,
 } from '../../member/cluster-reader.js'
 import type { MemberEntry } from '../../member/messages.js'
 import { h } from '../../page/elements.js'
-import { showFormDialog } from '../../page/form-dialog.js'
+import { type FormField, showFormDialog } from '../../page/form-dialog.js'
 import type { Page } from '../../page/view.js'
 
 interface MemberDialogsOptions {
@@ -24,6 +30,34 @@ interface MemberAddResponse {
   readonly members: readonly MemberEntry[]
 }
 
+const NAME: FormField = { name: 'name', label: 'Name' }
+const CLIENT_URLS: FormField = {
+  name: 'clientURLs',
+  label: 'Client URLs',
+  isOptional: true,
+  hint: 'URLs at which clients reach it, such as http://10.0.0.4:2379. Without them, it serves only localhost.',
+}
+
+const settingsOf = ({
+  name = '',
+  clientURLs = '',
+}: Readonly<Record<string, string>>): StartSettings => ({
+  name: name.trim(),
+  clientUrls: urlsIn(clientURLs),
+})
+
+const showStartCommand = (command: string): Promise<boolean> =>
+  showFormDialog({
+    title: 'Start the new member',
+    text: [
+      h('p', {}, 'Run this command on its host, with an empty data directory:'),
+      h('pre', { class: 'command', tabindex: 0 }, command),
+      h('p', {}, 'Add the other flags that your members use, such as certificates.'),
+    ],
+    action: 'Done',
+    isNotice: true,
+  })
+
 /**
  * The dialogs for membership changes. Each names the member and explains the effect on the quorum.
  */
@@ -32,17 +66,17 @@ export function memberDialogs({ page, state, onDone }: MemberDialogsOptions) {
   return {
     async add(): Promise<void> {
       const { count, connected } = votersOf(state())
-      let name = ''
-      let added: MemberAddResponse | undefined
+      let command = ''
       const isDone = await showFormDialog({
         title: 'Add a member',
         fields: [
-          { name: 'name', label: 'Name' },
+          NAME,
           {
             name: 'peerURLs',
             label: 'Peer URLs',
             hint: 'Comma-separated URLs at which the other members reach it, such as http://10.0.0.4:2380.',
           },
+          CLIENT_URLS,
           {
             name: 'isLearner',
             label: 'As a learner',
@@ -52,30 +86,39 @@ export function memberDialogs({ page, state, onDone }: MemberDialogsOptions) {
           },
         ],
         action: 'Add',
-        submit: async ({ peerURLs = '', isLearner, ...given }) => {
-          name = given.name?.trim() ?? ''
-          added = await calls.call<MemberAddResponse>('cluster/member/add', {
-            peerURLs: peerURLs.split(/[\s,]+/).filter((url) => url !== ''),
-            isLearner: isLearner !== undefined,
+        submit: async (given) => {
+          const settings = settingsOf(given)
+          checkStartSettings(settings, await readMembers(calls))
+          const { member, members } = await calls.call<MemberAddResponse>('cluster/member/add', {
+            peerURLs: urlsIn(given.peerURLs ?? ''),
+            isLearner: given.isLearner !== undefined,
           })
+          command = startCommand(settings, member, members)
         },
       })
-      if (!isDone || added === undefined) return
+      if (!isDone) return
       onDone()
-      await showFormDialog({
-        title: `Start ${name}`,
+      await showStartCommand(command)
+    },
+
+    /** Shows the command for a member that was added, but has not started. */
+    async showCommand(member: MemberEntry): Promise<void> {
+      let command = ''
+      const isDone = await showFormDialog({
+        title: 'Start command',
         text: [
-          h('p', {}, 'The member was added. Start it with an empty data directory:'),
-          h('pre', { class: 'command', tabindex: 0 }, startCommand(name, added)),
-          h(
-            'p',
-            {},
-            'Add the other flags that your members use, such as client URLs and certificates.',
-          ),
+          identity(member),
+          h('p', {}, 'The cluster learns these settings when the member starts.'),
         ],
-        action: 'Done',
-        isNotice: true,
+        fields: [NAME, CLIENT_URLS],
+        action: 'Show',
+        submit: async (given) => {
+          const members = await readMembers(calls)
+          checkStartSettings(settingsOf(given), members)
+          command = startCommand(settingsOf(given), member, members)
+        },
       })
+      if (isDone) await showStartCommand(command)
     },
 
     async promote(member: MemberEntry): Promise<void> {
@@ -99,6 +142,18 @@ export function memberDialogs({ page, state, onDone }: MemberDialogsOptions) {
 
     async remove(member: MemberEntry): Promise<void> {
       const name = nameOfMember(state(), member.ID)
+      if (votersOf(state(), member.ID).count === 0) {
+        const reason =
+          'It is the only voter, and a cluster needs one. Add or promote another member first.'
+        const text = [h('p', {}, reason)]
+        await showFormDialog({
+          title: `${name} cannot be removed`,
+          text,
+          action: 'Close',
+          isNotice: true,
+        })
+        return
+      }
       const isDone = await showFormDialog({
         title: `Remove ${name}?`,
         text: [identity(member), ...removalTexts(state(), member).map((text) => h('p', {}, text))],
@@ -133,22 +188,4 @@ function removalTexts(state: ClusterState, member: MemberEntry): readonly string
       : []),
     'A removed member cannot rejoin with its data. You can add it again with an empty data directory.',
   ]
-}
-
-/**
- * The command that starts a new member. Other unstarted members have no name, so their id is used.
- */
-function startCommand(name: string, { member, members }: MemberAddResponse): string {
-  const urls = (member.peerURLs ?? []).join(',')
-  const cluster = members.flatMap((one) => {
-    const called = one.ID === member.ID ? name : one.name || idName(one.ID)
-    return (one.peerURLs ?? []).map((url) => `${called}=${url}`)
-  })
-  return [
-    `etcd --name ${shellWord(name)}`,
-    `--initial-advertise-peer-urls ${shellWord(urls)}`,
-    `--listen-peer-urls ${shellWord(urls)}`,
-    '--initial-cluster-state existing',
-    `--initial-cluster ${shellWord(cluster.join(','))}`,
-  ].join(' \\\n  ')
 }

@@ -1,21 +1,14 @@
 import type { MemberMetrics } from '../../../src/diagnosis/member-metrics.js'
+import { consoleUrl } from '../../data/cluster/console-url.js'
 import { latencyText } from '../../data/format-numbers.js'
 import { idName } from '../../data/hex-ids.js'
 import { type ClusterState, isConnected, nameOfMember } from '../../member/cluster-reader.js'
 import type { MemberEntry } from '../../member/messages.js'
 import { button, type Child, h, link, row, table } from '../../page/elements.js'
 
-/** Link only to HTTP(S) URLs: a member can advertise any URL. */
-const PAGE_URL = /^https?:\/\//i
-
-/** The URL of a member's console, under its first HTTP(S) client URL. */
-function consoleOf({ clientURLs = [] }: MemberEntry): string | undefined {
-  const url = clientURLs.find((one) => PAGE_URL.test(one))
-  return url === undefined ? undefined : `${url.replace(/\/+$/, '')}/console/`
-}
-
 /** The actions on a member. Each asks for confirmation. */
 interface MemberActions {
+  showCommand(member: MemberEntry): Promise<void>
   promote(member: MemberEntry): Promise<void>
   remove(member: MemberEntry): Promise<void>
 }
@@ -26,7 +19,7 @@ export function membersTable(state: ClusterState, actions: MemberActions): HTMLE
   const rows = members.map((member) => {
     const { ID, name, clientURLs = [], peerURLs = [], isLearner = false } = member
     const role = roleOf(state, member)
-    const href = consoleOf(member)
+    const href = consoleUrl(clientURLs)
     const isOwn = ID === own
     /** Without the member's name, the buttons of all rows sound alike in a screen reader. */
     const of = (action: string) => ({ 'aria-label': `${action} ${nameOfMember(state, ID)}` })
@@ -44,6 +37,8 @@ export function membersTable(state: ClusterState, actions: MemberActions): HTMLE
         !isOwn &&
           href !== undefined &&
           link('Console', href, { class: 'button', ...of('Console of') }),
+        !name &&
+          button('Start command…', () => actions.showCommand(member), of('Start command of')),
         isLearner && button('Promote…', () => actions.promote(member), of('Promote')),
         button('Remove…', () => actions.remove(member), { class: 'danger', ...of('Remove') }),
       ),

@@ -397,6 +397,7 @@ describeWith(['daemon', 'chromium'], 'the console', () => {
     await open('#/users')
     await press('Enable…')
     await page.getByLabel('Password for the root user').fill('secret')
+    await page.getByLabel('Type it again').fill('secret')
     await page.getByRole('dialog').getByRole('button', { name: 'Enable' }).click()
     await page.getByRole('button', { name: 'Disable…' }).waitFor()
     await press('Sign out')
