@@ -2,7 +2,7 @@ import type { ErrorCode } from '../../../base/errors.js'
 import type { Revision } from '../../../base/ids.js'
 import { putCost, txnCost } from '../../../core/apply/request-cost.js'
 import { checkRangeRequest, queryOf } from '../../../core/mvcc/range/range-request.js'
-import { COMPARED_KEYS_MAX, comparedKeys } from '../../../core/mvcc/txn/compared-keys.js'
+import { COMPARED_KEYS_MAX, comparedKeys } from '../../../core/mvcc/txn/txn-limits.js'
 import {
   checkDeleteRangeRequest,
   checkPutRequest,

@@ -5,7 +5,7 @@ import { afterEach, expect, test } from 'vitest'
 import { setSimulationSeam } from '../../../../src/base/fault-injection/buggify.js'
 import { runAtOnce } from '../../../../src/base/scheduling/sliced-work.js'
 import type { MvccStore } from '../../../../src/core/mvcc/mvcc-store.js'
-import { comparedKeys } from '../../../../src/core/mvcc/txn/compared-keys.js'
+import { comparedKeys } from '../../../../src/core/mvcc/txn/txn-limits.js'
 import { applyDeleteRange, applyTxn } from '../../../../src/core/mvcc/txn/txn-request.js'
 import { DeleteRangeRequest, TxnRequest, TxnResponse } from '../../../../src/wire/rpc.js'
 import {
