@@ -100,8 +100,9 @@ export async function fuzzHttp2(options: FuzzOptions): Promise<FuzzResult> {
       }
     }
     grpc.flush()
+    // The server postpones input once the time of an event-loop iteration is spent.
+    await new Promise((resolve) => setImmediate(resolve))
     socket.destroy()
-    if (connections % 64 === 0) await new Promise((resolve) => setImmediate(resolve))
     if (heapAtTenth === 0 && done * 10 >= options.cases) heapAtTenth = heapBytes()
   }
   await new Promise((resolve) => setImmediate(resolve))

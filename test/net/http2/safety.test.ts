@@ -66,6 +66,26 @@ test('slow requests from one read are spread over event-loop iterations, in orde
   client.close()
 })
 
+test('slow requests of many connections share the time of an event-loop iteration', async () => {
+  // Each request takes 15 ms.
+  server = await startHelloServer({}, () => 15 * (server?.state.requests.length ?? 0))
+  const clients = Array.from({ length: 8 }, () => RawClient.open(server.port))
+  await Promise.all(clients.map((client) => client.sync()))
+  let [handled, mostPerIteration] = [0, 0]
+  const sample = (): void => {
+    mostPerIteration = Math.max(mostPerIteration, server.state.requests.length - handled)
+    handled = server.state.requests.length
+    if (handled < clients.length) setImmediate(sample)
+  }
+  sample()
+  for (const client of clients)
+    client.send(Buffer.concat([headers(1, OPEN), data(1, 1, FLAG.END_STREAM)]))
+  for (const client of clients) expect(await client.streamEnd(1)).toBe('end')
+  // One that is new, and one that has waited.
+  expect(mostPerIteration).toBeLessThanOrEqual(2)
+  for (const client of clients) client.close()
+})
+
 describe('floods', () => {
   const floods: readonly (readonly [string, Partial<Http2Limits>, () => Uint8Array, string])[] = [
     ['pings', { pingsMax: 50 }, () => repeat(51, () => PING), 'too_many_pings'],

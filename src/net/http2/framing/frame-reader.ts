@@ -69,6 +69,16 @@ export class FrameReader {
     return this.#postponed !== undefined
   }
 
+  /** The size of the input that waits. */
+  get postponedBytes(): number {
+    return this.#postponed?.reduce((sum, chunk) => sum + chunk.length, 0) ?? 0
+  }
+
+  /** Makes all further input wait for `resume`. */
+  postpone(): void {
+    this.#postponed ??= []
+  }
+
   /** Continues with the input that has waited, until the sink yields again. */
   resume(): void {
     const chunks = this.#postponed ?? []
@@ -125,7 +135,7 @@ export class FrameReader {
         at,
       )
       const mayYield = type === FRAME.DATA && at < end && !this.#isStopped
-      if (mayYield && this.#sink.shouldYield?.() === true) this.#postponed = []
+      if (mayYield && this.#sink.shouldYield?.() === true) this.postpone()
     }
   }
 

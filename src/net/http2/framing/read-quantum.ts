@@ -1,16 +1,16 @@
 import type { Duplex } from 'node:stream'
+import type { SharedQuantum } from './shared-quantum.js'
 
 /** Bytes read from one connection before it yields to the event loop. */
 const QUANTUM_BYTES = 256 * 1024
-/** The time for the requests of one read, after which the rest waits for the next iteration. */
-export const QUANTUM_MS = 20
 
 /**
- * Pauses a socket until the next event-loop iteration after each quantum. Otherwise Node.js reads
+ * Pauses a socket until a later event-loop iteration after each quantum. Otherwise Node.js reads
  * up to 2 MiB in a row from a fast sender, and all other clients wait until that is processed.
  */
 export class ReadQuantum {
   readonly #socket: Pick<Duplex, 'pause' | 'resume'>
+  readonly #shared: SharedQuantum
   readonly #onNext: (() => void) | undefined
   #bytes = 0
   /** The quantum is used up, and the next one is scheduled. */
@@ -19,7 +19,12 @@ export class ReadQuantum {
   #isPauseScheduled = false
 
   /** `onNext` is called at the start of each further quantum, before the socket is read again. */
-  constructor(socket: Pick<Duplex, 'pause' | 'resume'>, onNext?: () => void) {
+  constructor(
+    socket: Pick<Duplex, 'pause' | 'resume'>,
+    shared: SharedQuantum,
+    onNext?: () => void,
+  ) {
+    this.#shared = shared
     this.#socket = socket
     this.#onNext = onNext
   }
@@ -30,12 +35,12 @@ export class ReadQuantum {
     if (this.#bytes >= QUANTUM_BYTES) this.exhaust()
   }
 
-  /** Ends the quantum. */
-  exhaust(): void {
+  /** Ends the quantum. `waitingBytes` were read, and are processed in the next one. */
+  exhaust(waitingBytes = 0): void {
     if (this.#isExhausted) return
     this.#isExhausted = true
     this.#socket.pause()
-    setImmediate(this.#next)
+    this.#shared.wait(this.#next, waitingBytes)
   }
 
   /**

@@ -6,9 +6,10 @@ import { readIntoSharedBuffer } from '../../../runtime/shared-read-buffer.js'
 import type { FlushQueue } from '../framing/flush-queue.js'
 import { FrameReader, type FrameSink } from '../framing/frame-reader.js'
 import type { QueuedOutput } from '../framing/queued-output.js'
-import { QUANTUM_MS, ReadQuantum } from '../framing/read-quantum.js'
+import { ReadQuantum } from '../framing/read-quantum.js'
 import { Sender, type SenderOwner } from '../framing/sender.js'
 import { serverSettings } from '../framing/settings-frame.js'
+import type { SharedQuantum } from '../framing/shared-quantum.js'
 import { TrafficCounters } from '../framing/traffic-counters.js'
 import { latin1Bytes } from '../header-text.js'
 import type { Http2Limits } from '../limits.js'
@@ -47,6 +48,7 @@ interface Http2ConnectionOptions<Parsed> {
   readonly application: Http2Application<Parsed>
   readonly limits: Http2Limits
   readonly flushQueue: FlushQueue
+  readonly quantum: SharedQuantum
   /** Accounts for queued response data. Default: it is not counted. */
   readonly output?: QueuedOutput | undefined
   /** A monotonic clock. */
@@ -103,6 +105,8 @@ export class Http2Connection<Parsed> implements FrameSink, SenderOwner, StreamHo
   /** A client that has sent a large request is read into the shared buffer from then on. */
   #sharedBuffer: 'unneeded' | 'wanted' | 'tried' = 'unneeded'
   #lastReadMs: number
+  /** When the input that is being processed has used up its time. */
+  #yieldAtMs = 0
   #idleSinceMs: number
   #pingSentMs = 0
   #closeAtMs = 0
@@ -139,7 +143,7 @@ export class Http2Connection<Parsed> implements FrameSink, SenderOwner, StreamHo
     this.#sender = sender
     this.#streams = streams
     this.#reader = new FrameReader(this)
-    this.#readQuantum = new ReadQuantum(socket, () => {
+    this.#readQuantum = new ReadQuantum(socket, options.quantum, () => {
       if (this.#reader.hasYielded) this.#onChunk(undefined)
     })
     const { application } = options
@@ -252,7 +256,7 @@ export class Http2Connection<Parsed> implements FrameSink, SenderOwner, StreamHo
     }
     const isUnfinished =
       !this.#control.hasSettings || this.#reader.isInsideFrame || this.#requests.isInsideBlock
-    const tooSlow = this.#frameTimeout.check(isUnfinished, nowMs)
+    const tooSlow = this.#frameTimeout.check(isUnfinished && !this.#reader.hasYielded, nowMs)
     if (tooSlow !== undefined) {
       this.#reportLimit(tooSlow)
       this.close(ERROR.ENHANCE_YOUR_CALM, 'too_slow')
@@ -338,7 +342,7 @@ export class Http2Connection<Parsed> implements FrameSink, SenderOwner, StreamHo
   }
 
   shouldYield(): boolean {
-    return this.#options.nowMs() - this.#lastReadMs > QUANTUM_MS
+    return this.#options.nowMs() > this.#yieldAtMs
   }
 
   beforeFlush(): void {
@@ -376,8 +380,13 @@ export class Http2Connection<Parsed> implements FrameSink, SenderOwner, StreamHo
   /** Without a chunk, it continues with the input that the previous quantum had no time for. */
   #onChunk(chunk: Uint8Array | undefined, isBorrowed = false): void {
     if (this.#state === 'closing' || this.#state === 'closed') return
-    this.#clock.nowMs = this.#options.nowMs()
-    this.#lastReadMs = this.#clock.nowMs
+    const { nowMs, quantum } = this.#options
+    const startedMs = nowMs()
+    const { leftMs } = quantum
+    this.#clock.nowMs = startedMs
+    this.#lastReadMs = startedMs
+    this.#yieldAtMs = startedMs + leftMs
+    if (leftMs <= 0) this.#reader.postpone()
     this.#pingSentMs = 0
     const sender = this.#sender
     sender.isHeld = true
@@ -391,7 +400,8 @@ export class Http2Connection<Parsed> implements FrameSink, SenderOwner, StreamHo
       sender.isHeld = false
     }
     if (sender.hasOutput) sender.flush()
-    if (this.#reader.hasYielded) this.#readQuantum.exhaust()
+    quantum.spend(nowMs() - startedMs)
+    if (this.#reader.hasYielded) this.#readQuantum.exhaust(this.#reader.postponedBytes)
     else this.#readQuantum.onRead(chunk?.length ?? 0)
     if (this.#sharedBuffer !== 'wanted' || this.#socket.readableLength > 0) return
     this.#sharedBuffer = 'tried'

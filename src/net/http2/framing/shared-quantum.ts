@@ -1,0 +1,62 @@
+import { FifoQueue } from '../../../base/scheduling/fifo-queue.js'
+
+/** The time for new input in one event-loop iteration, and again for the input that has waited. */
+export const QUANTUM_MS = 10
+/** Less time than this carries over, so that a single small request needs no further iteration. */
+const CARRIED_MS_MAX = 1
+/** The input that may wait: a share of the memory budget, up to a maximum. */
+const WAITING_SHARE = 1 / 16
+const WAITING_BYTES_MAX = 32 * 1024 * 1024
+
+type Waiter = Readonly<{ resume: () => void; bytes: number }>
+
+/**
+ * The time that all connections of a server share for their requests in one event-loop iteration.
+ * Connections that find it spent continue round-robin. Their time is separate from that for new
+ * input, so a connection with a backlog does not make the others wait for the next round.
+ */
+export class SharedQuantum {
+  /** At most one entry per connection. */
+  readonly #waiting = new FifoQueue<Waiter>(({ bytes }) => bytes)
+  readonly #waitingBytesMax: number
+  #spentMs = 0
+  #isScheduled = false
+
+  constructor(budgetBytes = Number.POSITIVE_INFINITY) {
+    this.#waitingBytesMax = Math.min(budgetBytes * WAITING_SHARE, WAITING_BYTES_MAX)
+  }
+
+  /**
+   * The time that a connection may use now; none if this is not positive. Input that waits has no
+   * memory reservation, so once there is too much of it, each connection gets a quantum of its own.
+   */
+  get leftMs(): number {
+    return this.#waiting.bytes > this.#waitingBytesMax ? QUANTUM_MS : QUANTUM_MS - this.#spentMs
+  }
+
+  spend(ms: number): void {
+    this.#spentMs += ms
+    if (this.#spentMs > CARRIED_MS_MAX) this.#schedule()
+  }
+
+  /** Calls `resume` after the connections that wait already. `bytes` is the input that it keeps. */
+  wait(resume: () => void, bytes: number): void {
+    this.#waiting.add({ resume, bytes })
+    this.#schedule()
+  }
+
+  #schedule(): void {
+    if (this.#isScheduled) return
+    this.#isScheduled = true
+    setImmediate(this.#resumeSome)
+  }
+
+  readonly #resumeSome = (): void => {
+    this.#spentMs = 0
+    for (let left = this.#waiting.count; left > 0 && this.#spentMs < QUANTUM_MS; left--)
+      this.#waiting.shift()?.resume()
+    this.#spentMs = 0
+    this.#isScheduled = false
+    if (this.#waiting.count > 0) this.#schedule()
+  }
+}
