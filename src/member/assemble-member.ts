@@ -298,6 +298,7 @@ export function assembleMember(options: MemberOptions): MemberParts {
     memoryBudget: options.memoryBudget,
     node,
     requestIds,
+    scheduler,
     settings,
     tracer,
     runState,
@@ -318,7 +319,7 @@ export function assembleMember(options: MemberOptions): MemberParts {
     leadership,
     memoryBudget: options.memoryBudget,
     renewLocally: (lease, done) => leases.renew(lease, done),
-    timeToLiveLocally: (lease, withKeys, done) => leaseTtls.timeToLive(lease, withKeys, done),
+    timeToLiveLocally: (lease, done) => leaseTtls.timeToLive(lease, false, done),
   })
   const leases = new LeaseKeeper({
     id: options.id,
@@ -339,6 +340,7 @@ export function assembleMember(options: MemberOptions): MemberParts {
     leadership,
     loop,
     leases,
+    reads,
     forwarder,
   })
 

@@ -40,6 +40,8 @@ interface Round {
 const READ_RETRY_MS = 500
 /** Maximum number of rounds that wait for their index to be applied; further reads stay queued. */
 const ANSWERED_ROUNDS_MAX = 1024
+/** Reads that are ready yield to the event loop after this long. */
+const RUN_SLICE_MS = 8
 /** Heap size of a waiting read with its decoded request and callbacks, without the keys. */
 const READ_BYTES = 512
 /** Reads may always use this much, so that health checks and leases work under memory pressure. */
@@ -48,7 +50,7 @@ const GUARANTEED_BYTES = 256 * 1024
 export interface LinearizableReadsOptions
   extends Pick<
     MemberOptions,
-    'clock' | 'log' | 'memoryBudget' | 'node' | 'requestIds' | 'settings' | 'tracer'
+    'clock' | 'log' | 'memoryBudget' | 'node' | 'requestIds' | 'scheduler' | 'settings' | 'tracer'
   > {
   readonly runState: Pick<RunState, 'isStopped' | 'isStopping'>
   readonly leadership: Pick<Leadership, 'leaderId'>
@@ -71,6 +73,8 @@ export class LinearizableReads {
   #queued: Read[] = []
   #inFlight: Round | undefined
   readonly #answered: Round[] = []
+  /** Reads that are ready wait for the next event-loop iteration. */
+  #hasYielded = false
   /** Whether `tick` may have work. Read-only for other classes. */
   areWaiting = false
 
@@ -143,21 +147,44 @@ export class LinearizableReads {
     if (confirmed.length > 0) round.reads = round.reads.filter((read) => read.waitsForApply)
     if (round.reads.length > 0) this.#answered.push(round)
     for (const read of confirmed) this.#end(read, undefined)
+    this.#runReady()
+  }
+
+  #runReady(): void {
     const { exchange, loop } = this.#options
     // The state cannot be read while a snapshot is being installed.
     if (!exchange.isReplacing) this.onApplied(loop.appliedIndex)
   }
 
-  /** Runs the reads whose index has been applied. */
+  /** Runs the reads whose index has been applied, for a bounded time per event-loop iteration. */
   onApplied(applied: LogIndex): void {
-    for (;;) {
+    const { clock } = this.#options
+    let untilMs: number | undefined
+    while (!this.#hasYielded) {
       const round = this.#answered[0]
       if (round === undefined) return
       invariant(round.index !== undefined, 'a completed ReadIndex round has an index')
       if (round.index > applied) return
       this.#answered.shift()
-      for (const read of round.reads) this.#end(read, undefined)
+      untilMs ??= clock.monotonicMs() + RUN_SLICE_MS
+      for (const [at, read] of round.reads.entries()) {
+        if (clock.monotonicMs() > untilMs || (at > 0 && buggify('member/apply-one'))) {
+          this.#yieldToEventLoop({ ...round, reads: round.reads.slice(at) })
+          return
+        }
+        this.#end(read, undefined)
+      }
     }
+  }
+
+  #yieldToEventLoop(rest: Round): void {
+    this.#answered.unshift(rest)
+    this.#hasYielded = true
+    this.#options.scheduler.soon(() => {
+      this.#hasYielded = false
+      if (this.#options.runState.isStopped) this.failAll('STOPPED')
+      else this.#runReady()
+    })
   }
 
   /** Retries an unanswered ReadIndex request and fails the reads that have timed out. */

@@ -166,9 +166,10 @@ describe('Reads', () => {
   function setup(memoryBudget = new MemoryBudget()) {
     const asked: number[] = []
     const ended: string[] = []
-    const world = { nowMs: 0 }
+    const world = { nowMs: 0, tasks: [] as (() => void)[] }
     let next = 0
     const options = optionsWith<LinearizableReadsOptions>({
+      scheduler: { soon: (task) => world.tasks.push(task) },
       memoryBudget,
       settings: { electionTimeoutMs: 1000 },
       clock: { monotonicMs: () => world.nowMs },
@@ -188,7 +189,7 @@ describe('Reads', () => {
       world.nowMs = nowMs
       reads.submit()
     }
-    return { reads, asked, ended, add, submit }
+    return { reads, asked, ended, add, submit, world }
   }
   /** 5 s plus two election timeouts. */
   const TIMEOUT_MS = 7000
@@ -209,6 +210,25 @@ describe('Reads', () => {
     expect(ended).toEqual([])
     reads.onApplied(logIndex(5))
     expect(ended).toEqual(['a ok', 'b ok'])
+  })
+
+  test('yield to the event loop if they are slow, and keep their order', () => {
+    const { reads, ended, submit, world } = setup()
+    for (const name of 'abcde') {
+      reads.linearize(() => {
+        world.nowMs += 5
+        ended.push(name)
+      })
+    }
+    submit()
+    reads.onAnswer(context(1), ZERO_INDEX)
+    reads.onApplied(ZERO_INDEX)
+    expect(ended.join('')).toBe('ab')
+    world.tasks.shift()?.()
+    expect(ended.join('')).toBe('abcd')
+    reads.failAll('STOPPED')
+    world.tasks.shift()?.()
+    expect([ended.join(''), reads.waitingCount]).toEqual(['abcde', 0])
   })
 
   test('can wait and time out in large numbers', () => {
