@@ -36,6 +36,11 @@ export const errors = {
     'etcdserver: the comparisons of a txn request cover more than 1000000 keys; compare smaller ranges',
     3,
   ),
+  /** Not an etcd error. */
+  KEPT_VALUES_TOO_LARGE: permanent(
+    'etcdserver: the values that a txn request keeps with ignore_value exceed 32 MiB; split it',
+    3,
+  ),
   DUPLICATE_KEY: permanent('etcdserver: duplicate key given in txn request', 3),
   INVALID_CLIENT_API_VERSION: permanent('etcdserver: invalid client api version', 3),
   INVALID_SORT_OPTION: permanent('etcdserver: invalid sort option', 3),

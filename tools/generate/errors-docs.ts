@@ -24,6 +24,8 @@ const NOT_IN_ETCD: Readonly<Partial<Record<ErrorCode, string>>> = {
     'Only v2 authentication is enabled, and the call [needs a v2 user with the root role](../operate/authentication.md#v2-api-authentication).',
   TOO_MANY_COMPARED_KEYS:
     'The range comparisons of a write transaction cover [too many keys](limits.md#request-and-storage-limits). Nothing was changed.',
+  KEPT_VALUES_TOO_LARGE:
+    'The puts of a transaction would write [too many stored values](limits.md#request-and-storage-limits) again. Nothing was changed.',
   TENANT_LIMIT:
     'A [tenant](../operate/tenants.md) has reached a limit. The actual message names both: `etcdserver: tenant NAME has reached its limit of …`.',
   DISK_FULL:

@@ -2,12 +2,12 @@ import type { ErrorCode } from '../../../base/errors.js'
 import type { Revision } from '../../../base/ids.js'
 import { putCost, txnCost } from '../../../core/apply/request-cost.js'
 import { checkRangeRequest, queryOf } from '../../../core/mvcc/range/range-request.js'
-import { COMPARED_KEYS_MAX, comparedKeys } from '../../../core/mvcc/txn/txn-limits.js'
 import {
   checkDeleteRangeRequest,
   checkPutRequest,
   checkTxnRequest,
 } from '../../../core/mvcc/txn/txn-checks.js'
+import { checkTxnLimits } from '../../../core/mvcc/txn/txn-limits.js'
 import { isReadOnlyTxn, isSerializableTxn } from '../../../core/mvcc/txn/txn-request.js'
 import type { RpcMethod, UnaryCall } from '../../../ports/rpc.js'
 import { ClientTxnRequest } from '../../../wire/client-txn.js'
@@ -205,9 +205,10 @@ function serveTxn(
     return
   }
   if (!isReadOnlyTxn(request)) {
-    if (comparedKeys(request, context.member.store, COMPARED_KEYS_MAX) > COMPARED_KEYS_MAX) {
-      // The error reveals the size of the ranges, so the permission check comes first.
-      whenAllowed(context, call, change, () => call.fail(failureOf('TOO_MANY_COMPARED_KEYS')))
+    const excess = checkTxnLimits(request, context.member.store, context.requestBytesMax)
+    if (excess !== undefined) {
+      // The error reveals the size of stored data, so the permission check comes first.
+      whenAllowed(context, call, change, () => call.fail(failureOf(excess)))
     } else proposeWithinQuota(context, call, change, txnCost(request), replyToWrite(context, call))
     return
   }

@@ -61,8 +61,8 @@ function checkOperation(operation: RequestOp, operationsMax: number): ErrorCode 
 }
 
 interface Changes {
-  readonly puts: Set<string>
-  readonly deletes: DeletedRanges
+  puts: Set<string>
+  deletes: DeletedRanges
 }
 
 /** The ranges that a branch deletes, to detect conflicting puts. */
@@ -78,8 +78,16 @@ class DeletedRanges {
     this.#map.add(key, end, this.#ranges.length)
   }
 
-  addAll(others: DeletedRanges): void {
+  /** Like `union`. */
+  union(others: DeletedRanges): DeletedRanges {
+    if (this.#ranges.length < others.#ranges.length) return others.union(this)
     for (const [key, end] of others.#ranges) this.add(key, end)
+    return this
+  }
+
+  coversAny(keys: Iterable<string>): boolean {
+    if (this.#ranges.length > 0) for (const key of keys) if (this.covers(key)) return true
+    return false
   }
 
   covers(key: string): boolean {
@@ -89,40 +97,41 @@ class DeletedRanges {
 
 /** What a branch changes, nested branches included; undefined when it changes a key twice. */
 function collectChanges(branch: readonly RequestOp[]): Changes | undefined {
-  const puts = new Set<string>()
-  const deletes = new DeletedRanges()
+  const changes = { puts: new Set<string>(), deletes: new DeletedRanges() }
   for (const { requestDeleteRange } of branch) {
     if (requestDeleteRange === undefined) continue
     const { key, rangeEnd } = requestDeleteRange
-    deletes.add(latin1FromBytes(key), latin1FromBytes(rangeEnd))
+    changes.deletes.add(latin1FromBytes(key), latin1FromBytes(rangeEnd))
   }
   for (const { requestTxn } of branch) {
-    if (requestTxn !== undefined && !addNested(requestTxn, puts, deletes)) return undefined
+    if (requestTxn !== undefined && !addNested(requestTxn, changes)) return undefined
   }
+  const { puts, deletes } = changes
   for (const { requestPut } of branch) {
     if (requestPut === undefined) continue
     const key = latin1FromBytes(requestPut.key)
     if (puts.has(key) || deletes.covers(key)) return undefined
     puts.add(key)
   }
-  return { puts, deletes }
+  return changes
 }
 
 /** Only one branch of a nested transaction runs, so both may put the same keys. */
-function addNested(nested: TxnRequest, puts: Set<string>, deletes: DeletedRanges): boolean {
+function addNested(nested: TxnRequest, changes: Changes): boolean {
   const success = collectChanges(nested.success)
   const failure = collectChanges(nested.failure)
   if (success === undefined || failure === undefined) return false
-  for (const key of success.puts) {
-    if (puts.has(key) || deletes.covers(key)) return false
-    puts.add(key)
-  }
-  for (const key of failure.puts) {
-    if (puts.has(key) && !success.puts.has(key)) return false
-    if (deletes.covers(key)) return false
-    puts.add(key)
-  }
-  deletes.addAll(success.deletes)
-  deletes.addAll(failure.deletes)
-  return true
+  const puts = union(success.puts, failure.puts)
+  if (changes.deletes.coversAny(puts)) return false
+  const putCount = changes.puts.size + puts.size
+  changes.puts = union(changes.puts, puts)
+  changes.deletes = changes.deletes.union(success.deletes).union(failure.deletes)
+  return changes.puts.size === putCount
+}
+
+/** Adds the smaller set to the larger one, so that no key is copied at each level of nesting. */
+function union(a: Set<string>, b: Set<string>): Set<string> {
+  if (a.size < b.size) return union(b, a)
+  for (const key of b) a.add(key)
+  return a
 }
