@@ -14,6 +14,8 @@ const VIRTUAL_MEMORY_UNLIMITED = 2 ** 64
 /** Status codes of Go's scrape handler. Their series exist from startup. */
 const SCRAPE_CODES = [200, 500, 503] as const
 
+const nextIteration = (): Promise<void> => new Promise((resolve) => setImmediate(resolve))
+
 let processRegistry: Registry | undefined
 
 /** Process metrics such as memory and CPU time are collected once and shared by all members. */
@@ -43,10 +45,13 @@ export class Metrics {
   #scrapesInFlight = 0
   /** Concurrent scrapes share one rendering, which takes about a megabyte while it runs. */
   readonly #renders = new SingleFlight<Promise<string>>((done) => {
-    const text = this.#render()
+    // The scrapes of one event-loop iteration share a render.
+    const text = nextIteration().then(() => this.#render())
     const settle = (): void => done(text)
     text.then(settle, settle)
   })
+  /** Each scrape filters and encodes the text, so each gets an event-loop iteration of its own. */
+  #lastDelivery = Promise.resolve()
 
   /** `registry` may already hold other metrics, but not those of another member. */
   constructor(registry = new Registry()) {
@@ -138,6 +143,8 @@ export class Metrics {
     let code = 500
     try {
       const body = await new Promise<string>((resolve) => this.#renders.request(resolve))
+      this.#lastDelivery = this.#lastDelivery.then(nextIteration)
+      await this.#lastDelivery
       code = 200
       return body
     } finally {
