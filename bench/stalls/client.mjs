@@ -2,6 +2,8 @@
 import { once } from 'node:events'
 import { Agent, request } from 'node:http'
 import { connect } from 'node:http2'
+import { connect as connectTcp } from 'node:net'
+import { text } from 'node:stream/consumers'
 import { frame } from '../lib/grpc-frames.mjs'
 
 const WINDOW_BYTES = 2 ** 26
@@ -18,6 +20,7 @@ export class Client {
   token
   #session
   #port
+  #siblings = []
   #agent = new Agent({ keepAlive: true, maxSockets: 64 })
 
   constructor(port) {
@@ -28,6 +31,12 @@ export class Client {
       settings: { initialWindowSize: WINDOW_BYTES },
     })
     this.#session.on('connect', () => this.#session.setLocalWindowSize(WINDOW_BYTES))
+  }
+
+  /** Another client of the same member, with its own connection. It is closed with this one. */
+  sibling(at) {
+    this.#siblings[at] ??= new Client(this.#port)
+    return this.#siblings[at]
   }
 
   /** Opens a call such as `Watch/Watch`. */
@@ -89,7 +98,19 @@ export class Client {
     return { error: response.statusCode < 400 ? undefined : `status ${response.statusCode}` }
   }
 
+  /** Creates v2 keys through one connection. Pipelining is much cheaper than Node's client. */
+  async putV2(keys) {
+    const socket = connectTcp(this.#port, '127.0.0.1')
+    const requestOf = (key, at) =>
+      `PUT /v2/keys${key}?value=v HTTP/1.1\r\nHost: localhost\r\nContent-Length: 0\r\n` +
+      `${at === keys.length - 1 ? 'Connection: close\r\n' : ''}\r\n`
+    socket.write(keys.map(requestOf).join(''))
+    const created = (await text(socket)).split('HTTP/1.1 201 ').length - 1
+    return { error: created === keys.length ? undefined : 'a key was not created' }
+  }
+
   close() {
+    for (const sibling of this.#siblings) sibling?.close()
     this.#session.destroy()
     this.#agent.destroy()
   }

@@ -38,15 +38,15 @@ export function startProbe({ port, child: { pid } }) {
   }
   return {
     /** Runs `work`, and returns its result with the longest step and the peak resident memory. */
-    async during(work) {
+    async during(work, hasWritten) {
       await takeLongestMs()
       // This resets the peak.
       writeFileSync(`/proc/${pid}/clear_refs`, '5')
       const startedMs = performance.now()
       const result = await work()
       const seconds = (performance.now() - startedMs) / 1000
-      // Watch events and the backend flush follow the response.
-      await sleep(1200)
+      // Watch events and the backend flush follow the response to a write.
+      if (await hasWritten()) await sleep(1200)
       const stepMs = await takeLongestMs()
       const peakKibibytes = /VmHWM:\s+(\d+)/.exec(readFileSync(`/proc/${pid}/status`, 'utf8'))[1]
       return { result, seconds, stepMs, peakMebibytes: peakKibibytes / 1024 }

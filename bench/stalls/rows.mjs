@@ -8,8 +8,16 @@ import { inParallel } from './client.mjs'
 
 const BURST = 64
 const PUTS_PER_TXN = 128
-/** With the default `--max-txn-ops`, three levels of this width are the largest transaction. */
-const TXN_WIDTH = 42
+/** Three levels of this width have nearly the 16,384 list elements that a request may have. */
+const TXN_WIDTH = 25
+/** The default `--max-txn-ops` allows three levels of this width. */
+const REJECTED_TXN_WIDTH = 42
+/** The levels that it leaves above those of TXN_WIDTH. */
+const TXN_DEPTH = 50
+const LARGE_VALUE = Buffer.alloc(1.4e6)
+/** So many large values are nearly the 32 MiB that a transaction may keep. */
+const KEPT_VALUES = 23
+const V2_PUTS_PER_CONNECTION = 500
 const PERMISSIONS = 2000
 /** This lease has half of the keys. The other leases share the rest. */
 const LARGE_LEASE = 1
@@ -22,8 +30,8 @@ const keyOf = (at) => `/k/${at % 2}/${(Math.imul(at, 2654435761) >>> 0).toString
 const putOp = (key, lease = 0) =>
   field(2, field(2, join(field(1, key), field(2, 'v'), number(3, lease))))
 const nest = (operations) => field(2, field(4, join(operations)))
-const largestTxn = (operationOf) => {
-  const level = (create) => times(TXN_WIDTH, create)
+const largestTxn = (operationOf, width = TXN_WIDTH) => {
+  const level = (create) => times(width, create)
   return join(
     level((a) =>
       nest(
@@ -47,6 +55,35 @@ async function fillKeys(client, { keys, leases }) {
   })
 }
 
+/** Enables authentication for the calls of a user who has all keys, but not through one range. */
+async function asUser(client, calls) {
+  const auth = (method, ...fields) => client.call(`Auth/${method}`, ...fields)
+  const logIn = async (name) =>
+    String(
+      readFields((await auth('Authenticate', field(1, name), field(2, 'secret'))).start).get(2),
+    )
+  await auth('RoleAdd', field(1, 'user'))
+  // No key has a `-`.
+  for (const [key, end] of [
+    ['/k/', '/k/0/8-'],
+    ['/k/0/8.', '/k0'],
+  ]) {
+    const permission = join(number(1, 2), field(2, key), field(3, end))
+    await auth('RoleGrantPermission', field(1, 'user'), field(2, permission))
+  }
+  for (const name of ['root', 'user']) {
+    await auth('UserAdd', field(1, name), field(2, 'secret'))
+    await auth('UserGrantRole', field(1, name), field(2, name))
+  }
+  await auth('AuthEnable')
+  client.token = await logIn('user')
+  const results = await Promise.all(calls(client))
+  client.token = await logIn('root')
+  await auth('AuthDisable')
+  client.token = undefined
+  return results.find(({ error }) => error !== undefined)
+}
+
 function keyRows(client, sizes) {
   const call =
     (method, ...fields) =>
@@ -63,6 +100,29 @@ function keyRows(client, sizes) {
     largestTxn((key) => field(2, field(1, field(1, key)))),
   ]
   const deletes = largestTxn((key) => field(2, field(3, join(field(1, key), field(2, `${key}0`)))))
+  const deepDeletes = times(TXN_DEPTH, () => nest).reduce((inner, wrap) => wrap([inner]), deletes)
+  const pages = largestTxn(() => field(2, field(1, join(all, number(3, 1)))))
+  const jsonPuts = JSON.stringify({
+    success: times(64, (a) => ({
+      request_txn: { success: times(64, (b) => ({ request_put: { key: btoa(`${a}.${b}`) } })) },
+    })),
+  })
+  const putLarge = (at) => client.call('KV/Put', field(1, `large/${at}`), field(2, LARGE_VALUE))
+  const keepValues = (count) =>
+    times(count, (at) => field(2, field(2, join(field(1, `large/${at}`), number(5, 1)))))
+  const onOwnConnection =
+    (method, ...fields) =>
+    (at) =>
+      client.sibling(at).call(method, ...fields)
+  const leaseCalls = (user) => [
+    user.call('Lease/LeaseLeases'),
+    user.call('Lease/LeaseTimeToLive', lease, number(2, 1)),
+    user.exchange(
+      user.open('Lease/LeaseKeepAlive'),
+      times(BURST, () => lease),
+      BURST,
+    ),
+  ]
   const watchedDeletion = (method, request) => async () => {
     const stream = client.open('Watch/Watch')
     await client.exchange(stream, [field(1, join(all, number(6, 1)))], 1)
@@ -91,10 +151,20 @@ function keyRows(client, sizes) {
     ['Range: a page of keys', call('KV/Range', all, number(3, 1000), number(8, 1)), 2000],
     ['Range: count at an old revision', call('KV/Range', all, number(4, 100), number(9, 1)), 16],
     ['RangeStream: all keys', call('KV/RangeStream', all), 4],
-    ['Put: 1.4 MB', call('KV/Put', field(1, 'large'), field(2, Buffer.alloc(1.4e6))), BURST],
-    ['Txn: 74,088 puts', call('KV/Txn', puts), 4],
-    ['Txn: 74,088 reads', call('KV/Txn', reads), 4],
-    ['Txn: 74,088 deletions', call('KV/Txn', deletes), 4],
+    ['Put: 1.4 MB', putLarge, BURST],
+    ['Put: 32 MB kept with ignore_value', call('KV/Txn', ...keepValues(KEPT_VALUES)), 4],
+    ['Put: too much kept with ignore_value', call('KV/Txn', ...keepValues(BURST)), BURST],
+    ['Txn: 15,625 puts', call('KV/Txn', puts), 4],
+    ['Txn: 15,625 reads', call('KV/Txn', reads), 4],
+    ['Txn: 15,625 pages', call('KV/Txn', pages), 4],
+    ['Txn: 15,625 deletions, 53 levels', call('KV/Txn', deepDeletes), 4],
+    ['Txn: 15,625 reads per connection', onOwnConnection('KV/Txn', reads), BURST],
+    [
+      'Txn: 4,096 puts per connection, as JSON',
+      () => client.http('POST', '/v3/kv/txn', jsonPuts),
+      BURST,
+    ],
+    ['Txn: too many operations', call('KV/Txn', largestTxn(putOp, REJECTED_TXN_WIDTH)), 4],
     ['Txn: compare values', call('KV/Txn', compare(VALUE, '/k/0'), putOp('x')), 2],
     [
       'Txn: compare too many keys',
@@ -113,6 +183,7 @@ function keyRows(client, sizes) {
           sizes.leases,
         ),
     ],
+    ['Lease calls of a user with two ranges', () => asUser(client, leaseCalls)],
     ['Leader', call('Election/Leader', field(1, '/k')), 4],
     ['Hash', call('Maintenance/Hash'), 4],
     ['HashKV', call('Maintenance/HashKV'), BURST],
@@ -187,8 +258,13 @@ function authRows(client, { users, watches }) {
 
 function v2Rows(client, { keys }) {
   const v2 = (method, path, body) => () => client.http(method, `/v2/keys${path}`, body)
+  const fill = (connection) => {
+    const first = connection * V2_PUTS_PER_CONNECTION
+    const count = Math.min(V2_PUTS_PER_CONNECTION, keys - first)
+    return client.putV2(times(count, (at) => keyOf(first + at)))
+  }
   return [
-    ['v2 PUT: fill', () => inParallel(keys, 64, (at) => v2('PUT', keyOf(at), 'value=v')())],
+    ['v2 PUT: fill', () => inParallel(Math.ceil(keys / V2_PUTS_PER_CONNECTION), 128, fill)],
     ['v2 GET: recursive', v2('GET', '/k?recursive=true'), 4],
     [
       'v2 GET: recursive, sorted, with a quorum',

@@ -31,10 +31,16 @@ for (const signal of ['SIGINT', 'SIGTERM']) process.on(signal, () => process.exi
 
 const print = (...cells) => process.stdout.write(`| ${cells.join(' | ')} |\n`)
 
-async function measure(probe, title, request, count) {
+const [RAFT_INDEX, RAFT_TERM] = [5, 6]
+const status = async (client, field) =>
+  readFields((await client.call('Maintenance/Status')).start).get(field)
+
+async function measure({ client, probe }, title, request, count) {
   const first = count === 1 ? 0 : 1
   const send = () => Promise.all(Array.from({ length: count }, (_, at) => request(first + at)))
-  const { result, seconds, stepMs, peakMebibytes } = await probe.during(send)
+  const indexBefore = await status(client, RAFT_INDEX)
+  const hasWritten = async () => (await status(client, RAFT_INDEX)) !== indexBefore
+  const { result, seconds, stepMs, peakMebibytes } = await probe.during(send, hasWritten)
   const errors = result.flatMap((each) => each?.error ?? [])
   const failed = errors.length === 0 ? '' : `${errors.length}: ${errors[0]}`
   print(title, count, stepMs.toFixed(0), seconds.toFixed(2), peakMebibytes.toFixed(0), failed)
@@ -48,14 +54,18 @@ async function runGroup(rowsOf) {
   const port = await leaderPort(cluster)
   const client = new Client(port)
   const probe = startProbe(cluster.members.find((member) => member.port === port))
-  const term = async () => readFields((await client.call('Maintenance/Status')).start).get(6)
+  const term = () => status(client, RAFT_TERM)
   try {
     const termBefore = await term()
     for (const [at, [title, request, burst]] of rowsOf(client, options).entries()) {
       if (at > 0 && !new RegExp(options.rows).test(title)) continue
-      await measure(probe, title, request, 1)
-      if (burst !== undefined) await measure(probe, title, request, burst)
+      await measure({ client, probe }, title, request, 1)
+      if (burst !== undefined) await measure({ client, probe }, title, request, burst)
     }
+    const exited = cluster.members.find(
+      ({ child }) => (child.exitCode ?? child.signalCode) !== null,
+    )
+    if (exited !== undefined) throw new Error(`${exited.name} has exited`)
     return Number((await term()) - termBefore)
   } finally {
     client.close()
