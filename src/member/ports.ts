@@ -45,11 +45,7 @@ export interface LeaderCalls {
     ids: readonly bigint[],
     done: (outcomes: readonly (KeepAliveResult | undefined)[] | 'unsupported') => void,
   ): void
-  timeToLive(
-    urls: readonly string[],
-    request: { readonly id: bigint; readonly keys: boolean },
-    done: (outcome: TimeToLiveResult) => void,
-  ): void
+  timeToLive(urls: readonly string[], id: bigint, done: (outcome: TimeToLiveResult) => void): void
   promote(
     urls: readonly string[],
     id: MemberId,
@@ -85,8 +81,6 @@ export type TimeToLiveResult =
       /** Remaining TTL in whole seconds. */
       readonly ttlSeconds: number
       readonly grantedTtlSeconds: number
-      /** As latin1 strings. */
-      readonly keys: readonly string[]
     }
   | Unreachable
 type PromoteResult =

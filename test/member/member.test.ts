@@ -4,6 +4,7 @@
 import { describe, expect, test } from 'vitest'
 import { idToHex, leaseId, memberId, revision } from '../../src/base/ids.js'
 import { MemoryBudget } from '../../src/base/scheduling/memory-budget.js'
+import { runAtOnce } from '../../src/base/scheduling/sliced-work.js'
 import { CLUSTER_VERSION_PATH, memberAttributesPath } from '../../src/base/v2/paths.js'
 import type { MembershipOutcome } from '../../src/member/cluster/membership-service.js'
 import type { ProposalOutcome } from '../../src/member/raft/pending-proposals.js'
@@ -421,14 +422,17 @@ describe('a lease', () => {
     await group.put(1, 'a', { lease: id })
     await group.advance(1500)
     const renewal = () => group.outcome((done) => member.renewLease(id, done))
-    expect([await renewal(), member.leaseIds()]).toEqual([{ kind: 'renewed', ttlSeconds: 2 }, [id]])
+    expect([await renewal(), runAtOnce(member.leaseIds())]).toEqual([
+      { kind: 'renewed', ttlSeconds: 2 },
+      [id],
+    ])
     await group.advance(1500)
     expect(member.store.liveKeyCount).toBe(1)
     await group.advance(1100)
-    expect([member.store.liveKeyCount, member.leaseIds()]).toEqual([0, []])
+    expect([member.store.liveKeyCount, runAtOnce(member.leaseIds())]).toEqual([0, []])
     expect([leader.counts.expiredLeases, member.counts.expiredLeases]).toEqual([1, 0])
     expect(await renewal()).toEqual({ kind: 'failed', code: 'LEASE_NOT_FOUND' })
-    expect((await group.restart(1)).member.leaseIds()).toEqual([])
+    expect(runAtOnce((await group.restart(1)).member.leaseIds())).toEqual([])
   })
 
   test('gets its full TTL from the next leader', async () => {

@@ -95,13 +95,13 @@ export function simulatedLeaderCalls(
         },
         (value) => done(value ?? ids.map(() => late)),
       ),
-    timeToLive: (urls, request, done) =>
+    timeToLive: (urls, id, done) =>
       call<Parameters<typeof done>[0]>(
         urls,
         (member, answer) => {
           if (!member.isLeader) answer(late)
           else
-            member.leaseTimeToLive(leaseId(request.id), request.keys, (outcome) =>
+            member.leaseTimeToLive(leaseId(id), false, (outcome) =>
               answer(outcome.kind === 'found' ? outcome : leaseFailure(outcome.code)),
             )
         },

@@ -62,12 +62,24 @@ export class LargeMap<Key extends string | bigint, Value> {
     this.#size = 0
   }
 
-  *keys(): Generator<Key, void> {
-    for (const shard of this.#shards) yield* shard.keys()
+  /** May omit the keys of any range [start, end) for which `maySkip` is true. */
+  *keys(maySkip?: (start: Key, end: Key) => boolean): Generator<Key, void> {
+    const bounds = this.#bounds
+    for (const [at, shard] of this.#shards.entries()) {
+      const start: Key | undefined = bounds[at - 1]
+      const end: Key | undefined = bounds[at]
+      if (start === undefined || end === undefined || maySkip?.(start, end) !== true)
+        yield* shard.keys()
+    }
   }
 
   *values(): Generator<Value, void> {
     for (const shard of this.#shards) yield* shard.values()
+  }
+
+  /** The keys in the order of `keys`, which takes several times as long. */
+  keyArray(): Key[] {
+    return ([] as Key[]).concat(...this.#shards.map((shard) => [...shard.keys()]))
   }
 
   /** The values in the order of `values`, which takes several times as long. */

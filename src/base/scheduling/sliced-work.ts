@@ -3,6 +3,20 @@ import { runSteps, type Steps } from './steps.js'
 /** A long computation, written as a generator that yields every few milliseconds of CPU time. */
 export type SlicedWork<Result> = Generator<void, Result, void>
 
+/** Items per slice, for work of up to a microsecond each. */
+const SLICE_ITEMS = 4096
+
+/** Visits the items in order. The list must not change between the slices. */
+export function* forEachInSlices<Item>(
+  items: ArrayLike<Item>,
+  visit: (item: Item, at: number) => unknown,
+): SlicedWork<void> {
+  for (let at = 0; at < items.length; at++) {
+    if (at > 0 && at % SLICE_ITEMS === 0) yield
+    visit(items[at] as Item, at)
+  }
+}
+
 /** Runs the computation to its end, without yielding to the event loop. */
 export function runAtOnce<Result>(work: SlicedWork<Result>): Result {
   for (;;) {

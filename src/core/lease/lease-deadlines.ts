@@ -1,4 +1,6 @@
 import type { LeaseId } from '../../base/ids.js'
+import { sortInSlices } from '../../base/scheduling/sliced-sort.js'
+import { forEachInSlices, type SlicedWork } from '../../base/scheduling/sliced-work.js'
 import type { LeaseCheckpoint } from '../../wire/rpc.js'
 import { FOREVER, type Lease } from './lease.js'
 import { type HeapAccess, LeaseHeap } from './lease-heap.js'
@@ -150,12 +152,22 @@ export class LeaseDeadlines {
   }
 }
 
-/** Leases ordered by expiry, then by id. Cost: O(n log n). */
-export function sortByExpiry(leases: Iterable<Lease>): Lease[] {
-  return [...leases].sort((a, b) => {
-    if (a.expiryMs !== b.expiryMs) return a.expiryMs < b.expiryMs ? -1 : 1
-    return compareIds(a.id, b.id)
+/** The ids ordered by expiry, then by id. The leases may be renewed between the slices. */
+export function* idsByExpiry(leases: readonly Lease[]): SlicedWork<LeaseId[]> {
+  const expiries = new Float64Array(leases.length)
+  const order = new Uint32Array(leases.length)
+  yield* forEachInSlices(leases, ({ expiryMs }, at) => {
+    expiries[at] = expiryMs
+    order[at] = at
   })
+  const idAt = (at: number): LeaseId => (leases[at] as Lease).id
+  yield* sortInSlices(order, (a, b) => {
+    if (expiries[a] === expiries[b]) return compareIds(idAt(a), idAt(b))
+    return (expiries[a] as number) < (expiries[b] as number) ? -1 : 1
+  })
+  const ids: LeaseId[] = []
+  yield* forEachInSlices(order, (at) => ids.push(idAt(at)))
+  return ids
 }
 
 /** Signed comparison of two distinct ids. */

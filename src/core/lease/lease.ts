@@ -51,6 +51,12 @@ export class Lease {
     return typeof keys === 'string' ? [keys] : (keys?.keys() ?? [])
   }
 
+  /** A copy of the attached keys, in no particular order. */
+  keyArray(): string[] {
+    const keys = this.#keys
+    return typeof keys === 'string' ? [keys] : (keys?.keyArray() ?? [])
+  }
+
   /** The attached keys in ascending order, in chunks. Keys may be removed meanwhile. */
   sortedKeyChunks(): Iterable<readonly string[]> {
     const keys = this.#keys

@@ -2,10 +2,11 @@ import { LargeMap } from '../../base/collections/large-map.js'
 import type { ErrorCode } from '../../base/errors.js'
 import { type LeaseId, NO_LEASE } from '../../base/ids.js'
 import { invariant } from '../../base/invariant.js'
+import type { SlicedWork } from '../../base/scheduling/sliced-work.js'
 import type { StoredLease } from '../../wire/mvccpb.js'
 import type { LeaseCheckpoint } from '../../wire/rpc.js'
 import { Lease } from './lease.js'
-import { compareIds, LeaseDeadlines, sortByExpiry } from './lease-deadlines.js'
+import { compareIds, idsByExpiry, LeaseDeadlines } from './lease-deadlines.js'
 import { leaseRowValue } from './lease-row.js'
 import {
   CHECKPOINT_INTERVAL_MS,
@@ -217,6 +218,11 @@ export class Lessor {
     return this.#leases.get(id)?.keys() ?? []
   }
 
+  /** A copy of the same keys, which takes a few milliseconds per million. */
+  keyArrayOf(id: LeaseId): string[] {
+    return this.#leases.get(id)?.keyArray() ?? []
+  }
+
   /** The same keys in ascending order, in chunks. They may be detached meanwhile. */
   sortedKeysOf(id: LeaseId): Iterable<readonly string[]> {
     return this.#leases.get(id)?.sortedKeyChunks() ?? []
@@ -241,9 +247,9 @@ export class Lessor {
     return this.#leases.keys()
   }
 
-  /** All leases, ordered by expiry and then by id (on a follower, only by id). Cost: O(n log n). */
-  list(): LeaseId[] {
-    return sortByExpiry(this.#leases.values()).map((lease) => lease.id)
+  /** The leases that exist now, ordered by expiry and then by id (on a follower, only by id). */
+  list(): SlicedWork<LeaseId[]> {
+    return idsByExpiry(this.#leases.valueArray())
   }
 
   /**

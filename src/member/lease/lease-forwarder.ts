@@ -26,7 +26,7 @@ type KeepAliveDone = (outcome: KeepAliveResult | Failure) => void
 type TimeToLiveDone = (outcome: TimeToLiveResult | Failure) => void
 
 interface LeaseRequest {
-  readonly kind: 'renew' | 'ttl' | 'ttl-with-keys'
+  readonly kind: 'renew' | 'ttl'
   readonly id: LeaseId
   /** Equal for requests that can share a call. */
   readonly key: string
@@ -67,7 +67,7 @@ export interface LeaseForwarderOptions
    * election.
    */
   readonly renewLocally: (id: LeaseId, done: KeepAliveDone) => void
-  readonly timeToLiveLocally: (id: LeaseId, withKeys: boolean, done: TimeToLiveDone) => void
+  readonly timeToLiveLocally: (id: LeaseId, done: TimeToLiveDone) => void
 }
 
 /**
@@ -93,8 +93,8 @@ export class LeaseForwarder {
     this.#add('renew', id, done as LeaseRequest['done'])
   }
 
-  timeToLive(id: LeaseId, withKeys: boolean, done: TimeToLiveDone): void {
-    this.#add(withKeys ? 'ttl-with-keys' : 'ttl', id, done as LeaseRequest['done'])
+  timeToLive(id: LeaseId, done: TimeToLiveDone): void {
+    this.#add('ttl', id, done as LeaseRequest['done'])
   }
 
   /** Fails the requests that have timed out, and retries the others where necessary. */
@@ -154,7 +154,7 @@ export class LeaseForwarder {
       if (!this.#remove(request)) continue
       const { kind, id, done } = request
       if (kind === 'renew') renewLocally(id, done)
-      else timeToLiveLocally(id, kind === 'ttl-with-keys', done)
+      else timeToLiveLocally(id, done)
     }
   }
 
@@ -206,7 +206,7 @@ export class LeaseForwarder {
       }
       route.singleCalls++
       if (kind === 'renew') leaderCalls.keepAlive(urls, id, done)
-      else leaderCalls.timeToLive(urls, { id, keys: kind === 'ttl-with-keys' }, done)
+      else leaderCalls.timeToLive(urls, id, done)
     }
   }
 

@@ -1,4 +1,3 @@
-import { latin1FromBytes } from '../../base/bytes/latin1.js'
 import { DaemonError, type ErrorCode } from '../../base/errors.js'
 import { idToHex, leaseId, type MemberId } from '../../base/ids.js'
 import { BATCH_CALLS_MAX, SINGLE_CALLS_MAX } from '../../member/lease/lease-forwarder.js'
@@ -67,14 +66,13 @@ export function createLeaderCalls(
         () => done(ids.map(() => ({ kind: 'failed', code: 'TIMEOUT' }))),
       )
     },
-    timeToLive(urls, { id, keys }, done) {
-      postLeaseTimeToLive(urls, { ID: leaseId(id), keys }, options()).then(
+    timeToLive(urls, id, done) {
+      postLeaseTimeToLive(urls, { ID: leaseId(id), keys: false }, options()).then(
         (response) =>
           done({
             kind: 'found',
             ttlSeconds: response.TTL,
             grantedTtlSeconds: response.grantedTTL,
-            keys: response.keys.map(latin1FromBytes),
           }),
         (error: unknown) => done({ kind: 'failed', code: codeAmong(error, LEASE_CODES) }),
       )

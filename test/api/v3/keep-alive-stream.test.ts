@@ -9,7 +9,8 @@ import { leaseId } from '../../../src/base/ids.js'
 
 const RENEWED = { kind: 'renewed', ttlSeconds: 5 }
 
-function burst(count: number, budgetBytes = Number.POSITIVE_INFINITY) {
+function burst(count: number, budgetBytes = Number.POSITIVE_INFINITY, checkMs = 0) {
+  let nowMs = 0
   const state = {
     inFlight: [] as ((outcome: object) => void)[],
     responses: [] as bigint[],
@@ -21,7 +22,11 @@ function burst(count: number, budgetBytes = Number.POSITIVE_INFINITY) {
   }
   const member = {
     auth: { isEnabled: true },
-    authorize: () => state.refusal,
+    nowMs: () => nowMs,
+    authorize: () => {
+      nowMs += checkMs
+      return state.refusal
+    },
     header: () => ({}),
     renewLease: (_id: bigint, done: (outcome: object) => void) =>
       state.isLeader ? done(RENEWED) : state.inFlight.push(done),
@@ -72,6 +77,16 @@ test('renewals that complete synchronously do not overflow the stack', () => {
   state.isLeader = true
   completeAll()
   expect([state.responses.length, state.endings]).toEqual([50_000, ['OK']])
+})
+
+test('slow permission checks yield to the event loop, and all renewals are served', async () => {
+  const { state, ids, completeAll } = burst(5, Number.POSITIVE_INFINITY, 4)
+  expect(state.inFlight).toHaveLength(3)
+  for (const done of state.inFlight.splice(0)) done(RENEWED)
+  expect([state.responses.length, state.endings]).toEqual([3, []])
+  await new Promise((done) => setImmediate(done))
+  completeAll()
+  expect(state).toMatchObject({ responses: ids, endings: ['OK'] })
 })
 
 test('queued renewals are dropped when the client cancels', () => {

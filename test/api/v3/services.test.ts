@@ -1,7 +1,7 @@
 // Goal: each v3 service works on a real member. Method: a single in-memory member, called through
 // the method table without sockets.
 import { afterAll, beforeAll, expect, test } from 'vitest'
-import { type LeaseId, NO_MEMBER, revision } from '../../../src/base/ids.js'
+import { type LeaseId, leaseId, NO_MEMBER, revision } from '../../../src/base/ids.js'
 import * as rpc from '../../../src/wire/rpc.js'
 import { called, type LocalMember, startLocalMember } from './local-member.js'
 
@@ -136,6 +136,34 @@ test('Lease: a key lives as long as its lease', async () => {
   expect(answers).toEqual([60])
   await channel.unary(REVOKE, { ID })
   expect(await get('leased')).toBeUndefined()
+})
+
+test('KV: a transaction may keep 32 MiB of values with ignore_value', async () => {
+  const keep = (count: number) => {
+    const keys = Array.from({ length: count }, (_, at) => bytes(`kept${at}`))
+    const success = keys.map((each) => ({ requestPut: { key: each, ignoreValue: true } }))
+    return local.channel.unary(TXN, { success: [{ requestTxn: { success } }] } as never)
+  }
+  for (let at = 0; at < 34; at++) await put(`kept${at}`, 'v'.repeat(1_000_000))
+  await expect(keep(34)).rejects.toThrow('keeps with ignore_value exceed 32 MiB')
+  expect((await keep(33)).succeeded).toBe(true)
+})
+
+test('Lease: long lists are complete and ordered by expiry, also after cancelled calls', async () => {
+  const { channel } = local
+  const ids = Array.from({ length: 5000 }, (_, at) => leaseId(BigInt(at + 1)))
+  const [lease = leaseId(0n)] = ids
+  await Promise.all(ids.map((ID, at) => channel.unary(GRANT, { ID, TTL: 9000 - at })))
+  await Promise.all(ids.map((ID) => put(`listed/${ID}`, '', { lease })))
+  const stop = new AbortController()
+  const cancelled = [1, 2].map(() => channel.unary(LEASES, {}, { signal: stop.signal }))
+  const listed = channel.unary(LEASES, {})
+  setImmediate(() => stop.abort())
+  await Promise.allSettled(cancelled)
+  expect((await listed).leases.map(({ ID }) => ID)).toEqual(ids.toReversed())
+  const { keys } = await channel.unary(TIME_TO_LIVE, { ID: lease, keys: true })
+  expect(keys.map(text).sort()).toEqual(ids.map((ID) => `listed/${ID}`).sort())
+  await Promise.all(ids.map((ID) => channel.unary(REVOKE, { ID })))
 })
 
 test('Cluster: a learner is added, listed and removed', async () => {

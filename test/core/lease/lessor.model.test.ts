@@ -2,9 +2,11 @@
  * Compares a lessor with a linear-scan model under random operations. Also checks that replicated
  * state is the same on a member that never leads, and that results are deterministic.
  */
+
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { leaseId } from '../../../src/base/ids.js'
+import { runAtOnce } from '../../../src/base/scheduling/sliced-work.js'
 import { Lessor } from '../../../src/core/lease/lessor.js'
 import { REVOKE_RETRY_MS } from '../../../src/core/lease/limits.js'
 
@@ -156,7 +158,7 @@ function compare(lessor: Lessor, twins: ReadonlyMap<number, Twin>, nowMs: number
     ([a, one], [b, other]) =>
       (one.expiryMs === other.expiryMs ? 0 : one.expiryMs - other.expiryMs) || a - b,
   )
-  expect(lessor.list().map(Number)).toEqual(byExpiry.map(([at]) => at))
+  expect(runAtOnce(lessor.list()).map(Number)).toEqual(byExpiry.map(([at]) => at))
   for (const [at, twin] of twins) {
     const id = leaseId(BigInt(at))
     const remaining = lessor.timeToLive(id, nowMs)?.remaining

@@ -1,6 +1,8 @@
 /** Tests each lease rule separately, with explicit times. */
+
 import { describe, expect, test } from 'vitest'
 import { leaseId } from '../../../src/base/ids.js'
+import { runAtOnce } from '../../../src/base/scheduling/sliced-work.js'
 import { leaseRowKey, parseLeaseRow } from '../../../src/core/lease/lease-row.js'
 import { Lessor } from '../../../src/core/lease/lessor.js'
 import {
@@ -191,9 +193,9 @@ describe('expiry', () => {
     lessor.grant(id(1), 20, 0)
     lessor.grant(id(2), 10, 0)
     lessor.grant(leaseId(-7n), 30, 0)
-    expect(lessor.list()).toEqual([2n, 3n, 1n, -7n])
+    expect(runAtOnce(lessor.list())).toEqual([2n, 3n, 1n, -7n])
     lessor.demote()
-    expect(lessor.list()).toEqual([-7n, 1n, 2n, 3n])
+    expect(runAtOnce(lessor.list())).toEqual([-7n, 1n, 2n, 3n])
   })
 })
 

@@ -40,10 +40,10 @@ function setup() {
       leaderCalls: {
         keepAliveBatch: (urls, ids, done) => record(`${urls} batch ${ids}`, done),
         keepAlive: (urls, id, done) => record(`${urls} renew ${id}`, done),
-        timeToLive: (urls, { id, keys }, done) => record(`${urls} ttl ${id} ${keys}`, done),
+        timeToLive: (urls, id, done) => record(`${urls} ttl ${id}`, done),
       },
       renewLocally: (id, done) => record(`local renew ${id}`, done),
-      timeToLiveLocally: (id, keys, done) => record(`local ttl ${id} ${keys}`, done),
+      timeToLiveLocally: (id, done) => record(`local ttl ${id}`, done),
       current: {
         state: {
           membership: { member: (id) => (id === NO_MEMBER ? undefined : { peerUrls: [`m${id}`] }) },
@@ -61,8 +61,7 @@ function setup() {
     renew: (...ids: number[]) => {
       for (const id of ids) forwarder.keepAlive(leaseId(BigInt(id)), resultOf(id))
     },
-    ttl: (id: number, keys: boolean) =>
-      forwarder.timeToLive(leaseId(BigInt(id)), keys, resultOf(id)),
+    ttl: (id: number) => forwarder.timeToLive(leaseId(BigInt(id)), resultOf(id)),
     /** Ends the event-loop iteration, and returns the new calls. */
     sent: () => {
       for (const task of tasks.splice(0)) task()
@@ -78,8 +77,8 @@ const range = (length: number): number[] => Array.from({ length }, (_, at) => at
 test('equal requests share a call, but never one that is already in flight', () => {
   const { renew, ttl, sent, respond, results } = setup()
   renew(1, 2, 1)
-  for (const keys of [true, false, true]) ttl(1, keys)
-  expect(sent()).toEqual(['m2 batch 1,2', 'm2 ttl 1 true', 'm2 ttl 1 false'])
+  for (const id of [1, 2, 1]) ttl(id)
+  expect(sent()).toEqual(['m2 batch 1,2', 'm2 ttl 1', 'm2 ttl 2'])
   renew(1)
   respond([RENEWED, NOT_FOUND])
   expect(results).toEqual(['1 renewed', '1 renewed', '2 LEASE_NOT_FOUND'])
@@ -97,14 +96,14 @@ test('a failed renewal is retried at the next tick, and an undecided one at once
 })
 
 test.each([
-  [false, ['m3 batch 1', 'm3 ttl 2 true']],
-  [true, ['local renew 1', 'local ttl 2 true']],
+  [false, ['m3 batch 1', 'm3 ttl 2']],
+  [true, ['local renew 1', 'local ttl 2']],
 ])('requests move to the next leader (this member: %s)', (isLeader, expected) => {
   const { forwarder, leadership, renew, ttl, sent, respond, results } = setup()
   renew(1)
   sent()
   leadership.leaderId = NO_MEMBER
-  ttl(2, true)
+  ttl(2)
   expect(sent()).toEqual([])
   Object.assign(leadership, { leaderId: memberId(3n), isLeader })
   forwarder.tick(2000)

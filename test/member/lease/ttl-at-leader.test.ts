@@ -10,6 +10,7 @@ import {
 } from '../../../src/member/lease/lease-forwarder.js'
 import { LeaseKeeper, type LeaseKeeperOptions } from '../../../src/member/lease/lease-keeper.js'
 import { LeaseTtlReader } from '../../../src/member/lease/lease-ttl-reader.js'
+import type { TimeToLiveResult } from '../../../src/member/ports.js'
 import { Reactions, type ReactionsOptions } from '../../../src/member/reactions.js'
 import { Entry } from '../../../src/wire/raftpb.js'
 import { optionsWith } from '../options-with.js'
@@ -24,6 +25,7 @@ function setup() {
   const leadership = { isLeader: true, leaderId: memberId(1n) }
   const questions: ((failure: ErrorCode | undefined) => void)[] = []
   const answers: (number | string)[] = []
+  const forwarded: ((outcome: TimeToLiveResult) => void)[] = []
   const member = optionsWith<LeaseKeeperOptions & LeaseForwarderOptions & ReactionsOptions>({
     leadership,
     node,
@@ -33,7 +35,10 @@ function setup() {
     reads: { linearize: (done) => questions.push(done) },
     leaderCalls: {
       keepAliveBatch: (urls) => answers.push(`renews at ${urls}`),
-      timeToLive: (urls) => answers.push(`asks ${urls}`),
+      timeToLive: (urls, _id, done) => {
+        answers.push(`asks ${urls}`)
+        forwarded.push(done)
+      },
     },
     scheduler: { soon: (task) => task() },
     supervisor: { decideNow: () => undefined },
@@ -51,9 +56,23 @@ function setup() {
   leases.tick()
   const ask = (withKeys = false): void =>
     new LeaseTtlReader({ ...member, leases, forwarder }).timeToLive(LEASE, withKeys, (answer) =>
-      answers.push(answer.kind === 'found' ? answer.ttlSeconds : answer.code),
+      answers.push(
+        ...(answer.kind === 'found' ? [answer.ttlSeconds, ...answer.keys] : [answer.code]),
+      ),
     )
-  return { leases, member, lessor, store, clock, node, leadership, questions, answers, ask }
+  return {
+    leases,
+    member,
+    lessor,
+    store,
+    clock,
+    node,
+    leadership,
+    questions,
+    answers,
+    forwarded,
+    ask,
+  }
 }
 
 test('a lease whose grant is committed is found, although the leader has yet to apply it', () => {
@@ -119,4 +138,28 @@ test('the keys of a lease are not listed between the slices of an entry', () => 
   store.openChanges = undefined
   questions.shift()?.(undefined)
   expect(answers).toEqual([5])
+})
+
+test('a follower lists its own keys once it has caught up, and not between slices', () => {
+  const { lessor, leadership, store, questions, answers, forwarded, ask } = setup()
+  Object.assign(leadership, { isLeader: false, leaderId: memberId(2n) })
+  lessor.demote()
+  const askLeader = (): void => {
+    ask(true)
+    forwarded.shift()?.({ kind: 'found', ttlSeconds: 4, grantedTtlSeconds: 5 })
+  }
+  askLeader()
+  questions.shift()?.('LEADER_CHANGED')
+  lessor.grant(LEASE, 5, 0)
+  lessor.attach(LEASE, 'a')
+  store.openChanges = []
+  questions.shift()?.(undefined)
+  lessor.attach(LEASE, 'b')
+  store.openChanges = undefined
+  questions.shift()?.(undefined)
+  expect(answers.splice(0)).toEqual(['asks http://2', 4, 'a', 'b'])
+  askLeader()
+  lessor.revoke(LEASE)
+  questions.shift()?.(undefined)
+  expect(answers).toEqual(['asks http://2', 'LEASE_NOT_FOUND'])
 })

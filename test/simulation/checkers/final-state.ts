@@ -1,3 +1,4 @@
+import { runAtOnce } from '../../../src/base/scheduling/sliced-work.js'
 import type { Model } from '../linearizability/model.js'
 import type { SimulatedNode } from '../node.js'
 import { readAt } from '../report/describe-store.js'
@@ -29,7 +30,7 @@ export function compareWithModel(
   }
   const history = compareHistory(member, model)
   if (history !== undefined) return `member ${place} ${history}`
-  const leases = member.leaseIds().map(String).sort().join(' ')
+  const leases = runAtOnce(member.leaseIds()).map(String).sort().join(' ')
   const modelLeases = model.leaseIds().map(String).sort().join(' ')
   if (leases !== modelLeases)
     return `member ${place} has leases ${leases}, the model ${modelLeases}`

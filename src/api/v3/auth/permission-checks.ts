@@ -44,8 +44,8 @@ export function permissionSnapshot(member: Pick<ServiceContext['member'], 'auth'
 }
 
 /**
- * Checks that the caller may read these keys (latin1). Keys that another member returned may be
- * newer than the ones checked locally before the request was forwarded.
+ * Checks that the caller may read these keys (latin1). The keys of a lease may have changed since
+ * the check before the handler.
  */
 export function checkKeysReadable(
   { access, member }: Context,

@@ -3,6 +3,10 @@ import type { ChunkedResponse, RpcFailure } from '../../../ports/rpc.js'
 import { Writer } from '../../../wire/writer.js'
 
 const CHUNK_BYTES = 32 * 1024
+/** Items that are measured in one step, which takes about a millisecond. */
+const MEASURED_ITEMS = 4096
+/** The list shares its items with the lessor, and holds only references to them. */
+const REFERENCE_BYTES = 8
 
 /** How the items of a list are encoded, each as a whole field with its tag. */
 interface ItemEncoding<Item> {
@@ -13,7 +17,8 @@ interface ItemEncoding<Item> {
 
 /** A response that ends with a long repeated field, and is encoded as the client reads it. */
 export class ChunkedList<Item> implements ChunkedResponse {
-  readonly length: number
+  /** Final once `measure` has ended. */
+  length: number
   readonly #encoding: ItemEncoding<Item>
   #start: Uint8Array | undefined
   #items: readonly Item[]
@@ -24,23 +29,33 @@ export class ChunkedList<Item> implements ChunkedResponse {
     this.#start = start
     this.#items = items
     this.#encoding = encoding
-    this.length = items.reduce((sum, item) => sum + encoding.bytesOf(item), start.length)
+    this.length = start.length
   }
 
   /**
-   * Reserves `heldBytes` for the items until the response is closed; undefined if they do not fit.
+   * Reserves memory for the items until the response is closed; undefined if they do not fit.
    * `start` is the encoding of the other fields.
    */
   static maybeCreate<Item>(
     budget: MemoryBudget | undefined,
-    list: Readonly<{ start: Uint8Array; items: readonly Item[]; heldBytes: number }>,
+    start: Uint8Array,
+    items: readonly Item[],
     encoding: ItemEncoding<Item>,
   ): ChunkedList<Item> | undefined {
-    const bytes = list.heldBytes + CHUNK_BYTES
+    const bytes = items.length * REFERENCE_BYTES + CHUNK_BYTES
     if (budget?.tryReserve('responses', bytes) === false) return undefined
-    const response = new ChunkedList(list.start, list.items, encoding)
+    const response = new ChunkedList(start, items, encoding)
     response.#release = () => budget?.release('responses', bytes)
     return response
+  }
+
+  /** Computes the length in steps, and yields the items of each. Call it once, before `next`. */
+  *measure(): Generator<readonly Item[], void> {
+    for (let at = 0; at < this.#items.length; at += MEASURED_ITEMS) {
+      const items = this.#items.slice(at, at + MEASURED_ITEMS)
+      for (const item of items) this.length += this.#encoding.bytesOf(item)
+      yield items
+    }
   }
 
   next(done: (parts: readonly Uint8Array[] | RpcFailure) => void): void {

@@ -1,3 +1,4 @@
+import type { ErrorCode } from '../../../base/errors.js'
 import { type LeaseId, leaseId } from '../../../base/ids.js'
 import { FifoQueue } from '../../../base/scheduling/fifo-queue.js'
 import { outOfMemory } from '../../../net/grpc/call-failures.js'
@@ -13,6 +14,11 @@ export const RENEWALS_IN_FLIGHT_MAX = 128
 /** Renewals that one stream may have pending without a reservation, and the size of each more. */
 const UNCOUNTED_RENEWALS = 4
 const RENEWAL_BYTES = 1024
+/**
+ * A stream yields after its permission checks have taken this long. A check can visit thousands of
+ * keys, and one HTTP/2 frame can hold 2,000 renewals.
+ */
+const CHECKS_SLICE_MS = 10
 
 type KeepAliveCall = StreamCall<Encodable<typeof LeaseKeepAliveResponse>>
 
@@ -31,6 +37,8 @@ export class KeepAliveStream implements RequestListener<LeaseKeepAliveRequest> {
   readonly #call: KeepAliveCall
   readonly #queued = new FifoQueue<Renewal>(() => RENEWAL_BYTES)
   #inFlight = 0
+  /** The time that permission checks have taken since the stream last yielded. */
+  #checksMs = 0
   #isDispatching = false
   #isHalfClosed = false
   #isFinished = false
@@ -61,14 +69,15 @@ export class KeepAliveStream implements RequestListener<LeaseKeepAliveRequest> {
     this.#isDispatching = true
     for (;;) {
       const isOpen = !this.#isFinished && !this.#call.isCancelled
-      if (isOpen && this.#inFlight >= RENEWALS_IN_FLIGHT_MAX) break
+      const mustWait = this.#inFlight >= RENEWALS_IN_FLIGHT_MAX || this.#checksMs > CHECKS_SLICE_MS
+      if (isOpen && mustWait) break
       const renewal = this.#queued.shift()
       if (renewal === undefined) break
       if (isOpen) this.#renew(renewal)
       else release(renewal)
     }
     this.#isDispatching = false
-    if (this.#isHalfClosed && this.#inFlight === 0 && !this.#isFinished) {
+    if (this.#isHalfClosed && this.#inFlight + this.#queued.count === 0 && !this.#isFinished) {
       this.#isFinished = true
       this.#call.end()
     }
@@ -78,8 +87,7 @@ export class KeepAliveStream implements RequestListener<LeaseKeepAliveRequest> {
     const { member } = this.#context
     const { ID } = renewal
     // Checked here, because the permission may have been revoked while the renewal was queued.
-    const requested = { operation: 'leaseKeepAlive', request: { ID } } as const
-    const refusal = checkPermission(this.#context, this.#call, requested)
+    const refusal = member.auth.isEnabled ? this.#checkPermission(ID) : undefined
     if (refusal !== undefined) {
       release(renewal)
       this.#fail(failureOf(refusal))
@@ -97,6 +105,21 @@ export class KeepAliveStream implements RequestListener<LeaseKeepAliveRequest> {
       else this.#fail(failureOf(outcome.code))
       this.#dispatch()
     })
+  }
+
+  #checkPermission(ID: LeaseId): ErrorCode | undefined {
+    const { member } = this.#context
+    const startedMs = member.nowMs()
+    const requested = { operation: 'leaseKeepAlive', request: { ID } } as const
+    const refusal = checkPermission(this.#context, this.#call, requested)
+    this.#checksMs += member.nowMs() - startedMs
+    if (this.#checksMs > CHECKS_SLICE_MS) setImmediate(this.#resume)
+    return refusal
+  }
+
+  readonly #resume = (): void => {
+    this.#checksMs = 0
+    this.#dispatch()
   }
 
   /**

@@ -20,8 +20,8 @@ import type { CallOptions } from './cluster-discovery.js'
 
 /** The endpoint where a member reports the peers it has not heard from recently. Not in etcd. */
 export const SILENCES_PATH = '/members/silences'
-/** The largest response is the key list of a lease, which may have many keys. */
-const RESPONSE_BYTES_MAX = 512 * 1024 * 1024
+/** The largest response is a list of members. */
+const RESPONSE_BYTES_MAX = 16 * 1024 * 1024
 
 /** leasepb: the request and response bodies of `/leases/internal`. */
 export const LeaseInternalRequest = define('leasepb.LeaseInternalRequest', {

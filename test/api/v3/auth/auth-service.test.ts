@@ -185,14 +185,17 @@ describe('with authentication', () => {
     expect(await ask('Lease/LeaseRevoke', { ID: 7n }, 'root')).toEqual({})
   })
 
-  test('LeaseTimeToLive checks permissions for keys that only the leader knows of', async () => {
+  test.each([
+    1, 5000,
+  ])('LeaseTimeToLive checks a key that was attached after %d others', async (count) => {
+    const keys = [...Array.from({ length: count }, () => 'a'), 'x']
     vi.spyOn(local.member, 'leaseTimeToLive').mockImplementation((_id, _withKeys, done) =>
-      done({ kind: 'found', ttlSeconds: 9, grantedTtlSeconds: 60, keys: ['a', 'x'] }),
+      done({ kind: 'found', ttlSeconds: 9, grantedTtlSeconds: 60, keys }),
     )
     const request = { ID: 7n, keys: true }
     expect(await ask('Lease/LeaseTimeToLive', request, 'ann')).toBe(DENIED)
     expect(await ask('Lease/LeaseTimeToLive', request, 'root')).toMatchObject({
-      keys: [bytes('a'), bytes('x')],
+      keys: keys.map((key) => bytes(key)),
     })
   })
 

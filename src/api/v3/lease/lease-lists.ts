@@ -1,0 +1,130 @@
+import { bytesFromLatin1 } from '../../../base/bytes/latin1.js'
+import type { ErrorCode } from '../../../base/errors.js'
+import { Semaphore } from '../../../base/scheduling/semaphore.js'
+import { runAtOnce, runInSlices, type SlicedWork } from '../../../base/scheduling/sliced-work.js'
+import { outOfMemory } from '../../../net/grpc/call-failures.js'
+import type { UnaryCall } from '../../../ports/rpc.js'
+import type { Encodable } from '../../../wire/codec.js'
+import { ATTACHED_KEY, LISTED_LEASE } from '../../../wire/lease-lists.js'
+import * as rpc from '../../../wire/rpc.js'
+import { checkPermission, clientOf } from '../auth/permission-checks.js'
+import { failureOf, failureOfThrown, type ServiceContext } from '../method.js'
+import { ChunkedList } from './chunked-list.js'
+
+/** A list with more items, or with more bytes of keys, is encoded as the client reads it. */
+const WHOLE_ITEMS_MAX = 1000
+const WHOLE_KEY_BYTES_MAX = 64 * 1024
+
+type LeasesCall = UnaryCall<Encodable<typeof rpc.LeaseLeasesResponse>>
+type TimeToLiveFields = Encodable<typeof rpc.LeaseTimeToLiveResponse>
+/** Returns the error if the caller must not receive these items. */
+type Check<Item> = (items: readonly Item[]) => ErrorCode | undefined
+
+/** Responds with lists of leases or of their keys. A long list is prepared in slices. */
+export class LeaseLists {
+  readonly #context: ServiceContext
+  /** Sorting takes memory that is not reserved, so one list is sorted at a time. */
+  readonly #sorting = new Semaphore(1)
+
+  constructor(context: ServiceContext) {
+    this.#context = context
+  }
+
+  /** Responds with all leases. */
+  sendLeases(call: LeasesCall): void {
+    const { member, responseBudget } = this.#context
+    if (member.leaseCount <= WHOLE_ITEMS_MAX) {
+      const leases = runAtOnce(member.leaseIds()).map((ID) => ({ ID }))
+      call.reply({ header: member.header(member.currentRevision), leases })
+      return
+    }
+    const client = clientOf(this.#context, call)
+    const start = (): void => this.#run(call, this.#listLeases(call), () => this.#sorting.release())
+    this.#sorting.acquire(client, () => responseBudget.scheduler.add(start, client))
+  }
+
+  /** Responds with the keys of a lease (latin1), if all of them pass `check`. */
+  sendKeys(
+    call: UnaryCall<TimeToLiveFields>,
+    fields: TimeToLiveFields,
+    keys: readonly string[],
+    check: Check<string>,
+  ): void {
+    const isShort =
+      keys.length <= WHOLE_ITEMS_MAX &&
+      keys.reduce((sum, key) => sum + key.length, 0) <= WHOLE_KEY_BYTES_MAX
+    if (isShort) {
+      const refusal = check(keys)
+      if (refusal === undefined) call.reply({ ...fields, keys: keys.map(bytesFromLatin1) })
+      else call.fail(failureOf(refusal))
+      return
+    }
+    const start = rpc.LeaseTimeToLiveResponse.encode(fields)
+    const list = ChunkedList.maybeCreate(this.#context.memoryBudget, start, keys, ATTACHED_KEY)
+    this.#run(call, send(call, list, check))
+  }
+
+  *#listLeases(call: LeasesCall): SlicedWork<void> {
+    const { member, memoryBudget } = this.#context
+    if (call.isCancelled) return
+    // The leases are newer than the check before the handler.
+    const refusal = member.isServing
+      ? checkPermission(this.#context, call, { operation: 'leaseLeases' })
+      : 'STOPPED'
+    if (refusal !== undefined) {
+      call.fail(failureOf(refusal))
+      return
+    }
+    const start = rpc.LeaseLeasesResponse.encode({ header: member.header(member.currentRevision) })
+    const ids = yield* member.leaseIds()
+    const list = ChunkedList.maybeCreate(memoryBudget, start, ids, LISTED_LEASE)
+    yield* send(call, list, () => undefined)
+  }
+
+  /** Runs the first slice now, and the others in the response scheduler until the call ends. */
+  #run(call: UnaryCall<never>, work: SlicedWork<void>, onEnd?: () => void): void {
+    const client = clientOf(this.#context, call)
+    const defer = (task: () => void): void =>
+      this.#context.responseBudget.scheduler.add(task, client)
+    runInSlices(untilCancelled(call, work), defer, (failure) => {
+      onEnd?.()
+      if (failure === undefined) return
+      call.fail(failureOfThrown(failure))
+      this.#context.onError?.(failure)
+    })
+  }
+}
+
+function* untilCancelled(call: UnaryCall<never>, work: SlicedWork<void>): SlicedWork<void> {
+  for (const _ of work) {
+    yield
+    if (call.isCancelled) return
+  }
+}
+
+function* send<Response, Item>(
+  call: UnaryCall<Response>,
+  list: ChunkedList<Item> | undefined,
+  check: Check<Item>,
+): SlicedWork<void> {
+  if (list === undefined) {
+    call.fail(outOfMemory('responses'))
+    return
+  }
+  let isSent = false
+  try {
+    for (const items of list.measure()) {
+      const refusal = check(items)
+      if (refusal !== undefined) {
+        call.fail(failureOf(refusal))
+        return
+      }
+      yield
+    }
+    isSent = true
+    // The transport recognizes the list through `inChunks`.
+    call.reply(list as Response)
+  } finally {
+    if (!isSent) list.close()
+  }
+}
