@@ -8,8 +8,7 @@ import { withProgress } from '../../../cli/progress-line.js'
 import type { StoreAccess } from '../backend/file-lock.js'
 import { openDatabase } from '../backend/open-backend.js'
 import { inScratchDirectory } from './point-in-time.js'
-import type { RestoreOptions } from './restore.js'
-import type { RestoredContent } from './saved-content.js'
+import type { RestoredContent, SourceOptions } from './saved-content.js'
 import { savedContent } from './saved-content.js'
 import { assertMatchesName } from './snapshot-file.js'
 
@@ -31,7 +30,7 @@ export async function decodeSnapshot(
 }
 
 export function openEncodedSnapshot(
-  options: RestoreOptions,
+  options: SourceOptions,
   { log }: StoreAccess,
 ): Promise<RestoredContent> {
   return inScratchDirectory(options, async (directory) => {

@@ -141,8 +141,8 @@ async function listedTimeline(
     (await verified(
       path,
       (options) =>
-        openTimeline({ reader, timeline, unplaced }, options, log, (end) =>
-          ends.set(end.index, end),
+        openTimeline({ reader, timeline, unplaced }, options, log, ({ index, revision, timeMs }) =>
+          ends.set(index, { index, revision, timeMs }),
         ),
       log,
     ))

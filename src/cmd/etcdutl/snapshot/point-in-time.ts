@@ -28,10 +28,14 @@ import { afterClose } from '../backend/stored-rows.js'
 import { isGapBetweenMembers } from './member-succession.js'
 import { choiceRequired, type FoundTimelines, findMergedTimelines } from './merged-timelines.js'
 import { oldestRevisionOf } from './past-revision.js'
-import type { RestoreOptions } from './restore.js'
-import type { RestoredContent } from './saved-content.js'
+import type { RestoredContent, SourceOptions } from './saved-content.js'
 import { savedContent } from './saved-content.js'
-import { type RestoreTarget, replayTimeline, type TimelineSource } from './timeline-replay.js'
+import {
+  type Replayed,
+  type RestoreTarget,
+  replayTimeline,
+  type TimelineSource,
+} from './timeline-replay.js'
 import {
   newerUnplacedFile,
   snapshotsWithoutPosition,
@@ -83,7 +87,7 @@ export function noTimeline(
 
 /** Runs `open` with a temporary directory inside the new data directory, until the store closes. */
 export async function inScratchDirectory(
-  { dataDir }: RestoreOptions,
+  { dataDir }: SourceOptions,
   open: (directory: string) => Promise<RestoredContent>,
 ): Promise<RestoredContent> {
   const directory = join(dataDir, 'replayed')
@@ -102,7 +106,7 @@ export async function inScratchDirectory(
 export function openStoredSnapshot(
   reader: BackupReader,
   name: string,
-  options: RestoreOptions,
+  options: SourceOptions,
   log: Log,
 ): Promise<RestoredContent> {
   return inScratchDirectory(options, async (directory) => {
@@ -119,16 +123,16 @@ export function openStoredSnapshot(
  */
 export function openTimeline(
   source: TimelineSource & { readonly unplaced: UnplacedFiles },
-  options: RestoreOptions,
+  options: SourceOptions,
   log: Log,
-  onReplayed?: (reached: Point) => void,
+  onReplayed?: (reached: Replayed) => void,
 ): Promise<RestoredContent> {
   const { reader, timeline, unplaced } = source
   const { toRevision } = options
   return inScratchDirectory(options, async (directory) => {
     const reached = await replayTimeline(source, options, directory, log)
     const { base, index, revision, timeMs, nextTimeMs, v2State } = reached
-    onReplayed?.({ index, revision, timeMs })
+    onReplayed?.(reached)
     if (!reached.isAtTarget) {
       if (toRevision > 0 && isGapBetweenMembers(timeline, index)) {
         const content = await openLaterSnapshot(source, reached, { toRevision, directory }, log)
@@ -188,7 +192,7 @@ function reportLoss(
   loss: string,
   { reader, timeline }: TimelineSource,
   reached: Point,
-  { acceptsDataLoss, toRevision }: RestoreOptions,
+  { acceptsDataLoss, toRevision }: SourceOptions,
   log: Log,
 ): void {
   const newer = [
@@ -227,8 +231,9 @@ function reportLoss(
 
 /** Opens what `options.path` selects in a backup directory or bucket. */
 export function openPointInTime(
-  options: RestoreOptions,
+  options: SourceOptions,
   { log }: StoreAccess,
+  onReplayed?: (reached: Replayed) => void,
 ): Promise<RestoredContent> {
   const { path, identityFiles } = options
   const { location, store, only } = splitPath(path)
@@ -243,6 +248,6 @@ export function openPointInTime(
     const [timeline, ...others] = found.current
     if (timeline === undefined) throw noTimeline(reader, path, unplaced)
     if (others.length > 0) throw choiceRequired(reader, found)
-    return openTimeline({ reader, timeline, unplaced }, options, log)
+    return openTimeline({ reader, timeline, unplaced }, options, log, onReplayed)
   })
 }

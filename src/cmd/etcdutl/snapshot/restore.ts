@@ -30,7 +30,7 @@ import { V2_BUCKET } from '../../../store/backend/v2-bucket.js'
 import { WalMetadata } from '../../../wire/disk-messages.js'
 import { ConfState } from '../../../wire/raftpb.js'
 import type { StoreAccess } from '../backend/file-lock.js'
-import { databasePath, openDatabase, snapPath } from '../backend/open-backend.js'
+import { databasePath, snapPath } from '../backend/open-backend.js'
 import {
   type BucketChange,
   changedBuckets,
@@ -44,31 +44,20 @@ import { makeDataDirectory, removeIncomplete } from '../datadir/new-directory.js
 import { writeDatabase, writeMemberLog } from '../datadir/write-files.js'
 import { automaticRevision } from './automatic-bump.js'
 import { type Changes, changesBackTo } from './past-revision.js'
-import { type RestoredContent, savedContent } from './saved-content.js'
-import { assertMatchesName, verifySnapshotSum } from './snapshot-file.js'
+import type { RestoredContent, SourceOptions } from './saved-content.js'
+import { openSnapshotFile } from './snapshot-file.js'
 
-export interface RestoreOptions {
-  readonly path: string
+export interface RestoreOptions extends SourceOptions {
   readonly name: string
-  readonly dataDir: string
   readonly walDir: string
   readonly peerUrls: string
   readonly initialCluster: string
   readonly token: string
-  readonly skipsHashCheck: boolean
   readonly memoryMapBytes: number
   /** Number of revisions to skip and mark as compacted; 0 for none. See `automaticRevision`. */
   readonly bumpRevision: number | 'automatic'
   /** The earlier restores from the same backup location. */
   readonly earlierRestores?: readonly RestoredMember[]
-  /** Drops changes after this revision; 0 keeps all. */
-  readonly toRevision: number
-  /** Drops changes after this time; undefined keeps all. */
-  readonly toTimeMs?: number | undefined
-  /** The files with the age identities for encrypted backups. */
-  readonly identityFiles?: readonly string[]
-  /** Whether to restore an earlier state if automatic backups do not reach the target. */
-  readonly acceptsDataLoss?: boolean
 }
 
 /** The membership of the new cluster, validated as at bootstrap. */
@@ -249,18 +238,6 @@ async function writeLog(
       snapshot: { data, metadata: { confState, index: commit, term: first } },
     },
   )
-}
-
-async function openSnapshotFile(
-  options: RestoreOptions,
-  access: StoreAccess,
-): Promise<RestoredContent> {
-  const { path, skipsHashCheck } = options
-  if (!skipsHashCheck) {
-    await verifySnapshotSum(path)
-    assertMatchesName(path, path)
-  }
-  return savedContent(await openDatabase(path, access), options, access.log)
 }
 
 /** Resolves to the bumped revision, if there is one. */

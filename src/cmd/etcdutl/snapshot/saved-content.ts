@@ -9,6 +9,22 @@ import { V2_BUCKET, v2StateOfDatabase } from '../../../store/backend/v2-bucket.j
 import type { OpenedDatabase } from '../backend/open-backend.js'
 import type { StoredRows } from '../backend/stored-rows.js'
 
+/** Selects a state in a snapshot file or a backup location. */
+export interface SourceOptions {
+  readonly path: string
+  /** Where a backup can be unpacked. */
+  readonly dataDir: string
+  readonly skipsHashCheck?: boolean
+  /** Drops changes after this revision; 0 keeps all. */
+  readonly toRevision: number
+  /** Drops changes after this time; undefined keeps all. */
+  readonly toTimeMs?: number | undefined
+  /** The files with the age identities for encrypted backups. */
+  readonly identityFiles?: readonly string[]
+  /** Whether to restore an earlier state if automatic backups do not reach the target. */
+  readonly acceptsDataLoss?: boolean
+}
+
 /** The initial state of a new cluster. */
 export interface RestoredContent {
   readonly store: StoredRows

@@ -6,6 +6,9 @@ import { groupBackupFiles, positionOf } from '../../../backup/file-names.js'
 import { snapshotMismatch } from '../../../backup/snapshot-mismatch.js'
 import { CommandFailure, goFailure } from '../../../cli/command-failure.js'
 import { progressLine } from '../../../cli/progress-line.js'
+import type { StoreAccess } from '../backend/file-lock.js'
+import { openDatabase } from '../backend/open-backend.js'
+import { type RestoredContent, type SourceOptions, savedContent } from './saved-content.js'
 
 const SUM_BYTES = 32
 /** Page sizes are multiples of this, so any remainder is the checksum. */
@@ -71,4 +74,17 @@ export function assertMatchesName(path: string, database: string): void {
     `${path} ${mismatch}. Restore from the backup directory, or copy the file to another name to ` +
       'restore it as it is',
   )
+}
+
+/** Verifies and opens a snapshot file that is neither compressed nor encrypted. */
+export async function openSnapshotFile(
+  options: SourceOptions,
+  access: StoreAccess,
+): Promise<RestoredContent> {
+  const { path, skipsHashCheck } = options
+  if (skipsHashCheck !== true) {
+    await verifySnapshotSum(path)
+    assertMatchesName(path, path)
+  }
+  return savedContent(await openDatabase(path, access), options, access.log)
 }
