@@ -70,6 +70,10 @@ export class WatchGroup {
     this.#reopening = undefined
   }
 
+  async hasReliableProgress(watcher: Watcher): Promise<boolean> {
+    return (await this.#streamOf.get(watcher)?.hasReliableProgress()) === true
+  }
+
   requestProgress(watcher: Watcher): void {
     this.#streamOf.get(watcher)?.requestProgress(watcher)
   }

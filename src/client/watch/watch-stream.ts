@@ -117,15 +117,20 @@ export class WatchStream {
     for (const watcher of [...this.#watching.values()]) watcher.onInterrupted()
   }
 
-  async #pollProgress(): Promise<void> {
-    if (this.#watching.size === 0) return
+  /** Whether the member responds to a progress request only after all earlier events. */
+  async hasReliableProgress(): Promise<boolean> {
+    if (this.#watching.size === 0) return false
     this.#pollCount += 1
     // A check of progress support that has no result is repeated with an exponential backoff.
     if (Number.isInteger(Math.log2(this.#pollCount)))
       this.#supportsProgress ??= this.#acceptsClientIds
         ? await this.#options.checkProgressSupport(this.#memberId)
         : await this.#options.checkProxyProgressSupport()
-    if (this.#supportsProgress !== true || this.#isEnded) return
+    return this.#supportsProgress === true && !this.#isEnded
+  }
+
+  async #pollProgress(): Promise<void> {
+    if (!(await this.hasReliableProgress())) return
     for (const watcher of this.#watching.values())
       if (watcher.tracksStore) this.requestProgress(watcher)
   }

@@ -114,6 +114,14 @@ export class Watch implements AsyncIterable<WatchResponse>, Watcher {
     return this.#created
   }
 
+  /**
+   * Whether `requestProgress` is known to be safe. Old versions of etcd respond before they have
+   * sent all events, and etcd's proxies may crash.
+   */
+  static hasReliableProgress(watch: Watch): Promise<boolean> {
+    return watch.#group.hasReliableProgress(watch)
+  }
+
   /** Requests a progress notification: the revision up to which all events were sent. */
   async requestProgress(): Promise<void> {
     await this.#created
