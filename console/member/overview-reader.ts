@@ -1,7 +1,8 @@
 /** Reads one member's metric history. The member that serves the console forwards the request. */
+
+import { observationOf, type RevisionObservation } from '../../src/restore/revision-times.js'
 import { type ByteString, fromBase64, toBase64 } from '../data/byte-string.js'
 import type { HistoryResponse } from '../data/cluster/history.js'
-import type { RevisionObservation } from '../data/keys/past-revision.js'
 import type { FolderUsage } from '../data/keys/space-usage.js'
 import type { MemberClient } from './member-client.js'
 import type { MemberListResponse } from './messages.js'
@@ -16,12 +17,8 @@ interface RevisionsResponse {
   readonly marks?: readonly Readonly<{ age_ms?: string; revision?: string }>[]
 }
 
-/** A mark's reported age may be too small by up to this much. */
-const AGE_ROUNDING_MS = 1000
-
 /**
  * Reads each member's record of revisions over time. A member that is down or runs etcd has none.
- * Members report ages, so their clocks need not agree with the browser's.
  */
 export async function readRevisionObservations(
   calls: MemberClient,
@@ -37,11 +34,9 @@ export async function readRevisionObservations(
       signal,
     )
     const receivedMs = Date.now()
-    return (response.marks ?? []).map(({ age_ms = '0', revision }) => ({
-      earliestMs: sentMs - Number(age_ms) - AGE_ROUNDING_MS,
-      latestMs: receivedMs - Number(age_ms),
-      revision: Number(revision),
-    }))
+    return (response.marks ?? []).map(({ age_ms = '0', revision }) =>
+      observationOf({ ageMs: Number(age_ms), revision: Number(revision) }, sentMs, receivedMs),
+    )
   }
   return Promise.all(members.map(({ ID }) => read(ID)))
 }

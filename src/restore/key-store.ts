@@ -2,6 +2,7 @@
  * What a restore needs from a cluster. `etcdctl` implements it with gRPC, and the console with the
  * JSON gateway. Keys and values are latin1 strings, with one character per byte.
  */
+import { invariant } from '../base/invariant.js'
 
 /** The keys from `key` up to, but excluding, `end`. As in etcd, `\0` as the end is unbounded. */
 export interface KeyRange {
@@ -9,8 +10,11 @@ export interface KeyRange {
   readonly end: string
 }
 
-/** The range that has only this key. */
-export const rangeOfKey = (key: string): KeyRange => ({ key, end: `${key}\0` })
+/** The range that has only this key, which must not be empty. */
+export function rangeOfKey(key: string): KeyRange {
+  invariant(key !== '', 'a single key is not empty: its range would be unbounded')
+  return { key, end: `${key}\0` }
+}
 
 /** Whether the range has the key. */
 export const isInRange = (key: string, range: KeyRange): boolean =>

@@ -1,41 +1,6 @@
-/** Maps a time of day to a revision, and reports how precise the mapping is. */
+/** Reports how precisely a time of day maps to a revision. */
+import type { PastRevision } from '../../../src/restore/revision-times.js'
 import { countOf, countText, durationText } from '../format-numbers.js'
-
-/** A revision observed between two times, in Unix milliseconds by the browser's clock. */
-export interface RevisionObservation {
-  readonly earliestMs: number
-  readonly latestMs: number
-  readonly revision: number
-}
-
-/** The observations on either side of a time. */
-interface PastRevision {
-  /** The last observation that was certainly not after the time. */
-  readonly before: RevisionObservation
-  /** The first observation that was certainly after the time; undefined = none yet. */
-  readonly after: RevisionObservation | undefined
-}
-
-/**
- * The highest revision known not to be later than a time; undefined = there is none. Each source
- * lists its observations in chronological order. A lagging member has seen less than the others, so
- * both bounds come from the most up-to-date source.
- */
-export function revisionAt(
-  timeMs: number,
-  sources: readonly (readonly RevisionObservation[])[],
-): PastRevision | undefined {
-  const found = sources.flatMap((observations) => {
-    const before = observations.findLast(({ latestMs }) => latestMs <= timeMs)
-    const after = observations.find(({ earliestMs }) => earliestMs > timeMs)
-    return before === undefined ? [] : [{ before, after }]
-  })
-  const order = (left: PastRevision, right: PastRevision): number =>
-    right.before.revision - left.before.revision ||
-    (right.after?.revision ?? 0) - (left.after?.revision ?? 0) ||
-    right.before.latestMs - left.before.latestMs
-  return found.sort(order)[0]
-}
 
 /** `14:05:00`, with the date if it is not today. */
 export function momentText(timeMs: number, nowMs: number): string {

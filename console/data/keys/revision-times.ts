@@ -1,5 +1,5 @@
+import type { RevisionObservation } from '../../../src/restore/revision-times.js'
 import type { KeyStorage } from './key-bookmarks.js'
-import type { RevisionObservation } from './past-revision.js'
 
 /** A time in Unix milliseconds, and the cluster's revision at that time. */
 type Sample = readonly [timeMs: number, revision: number]

@@ -1,5 +1,6 @@
+import { revisionAt } from '../../../src/restore/revision-times.js'
 import { writeAddress } from '../../data/address.js'
-import { exactnessText, momentText, revisionAt } from '../../data/keys/past-revision.js'
+import { exactnessText, momentText } from '../../data/keys/past-revision.js'
 import { lastTimeOfDay, RevisionTimes } from '../../data/keys/revision-times.js'
 import { KeyReader } from '../../member/key-reader.js'
 import { readRevisionObservations } from '../../member/overview-reader.js'

@@ -1,14 +1,10 @@
 // Goal: a time maps to a revision that is never later than that time, and the user sees how
 // exact it is. Method: fixed observations.
 import { expect, test, vi } from 'vitest'
-import {
-  exactnessText,
-  momentText,
-  type RevisionObservation,
-  revisionAt,
-} from '../../../../console/data/keys/past-revision.js'
+import { exactnessText, momentText } from '../../../../console/data/keys/past-revision.js'
 import type { MemberClient } from '../../../../console/member/member-client.js'
 import { readRevisionObservations } from '../../../../console/member/overview-reader.js'
+import { type RevisionObservation, revisionAt } from '../../../../src/restore/revision-times.js'
 
 const timeMs = new Date(2024, 5, 10, 14, 5).getTime()
 const nowMs = timeMs + 3_600_000
