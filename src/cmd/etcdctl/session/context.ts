@@ -15,6 +15,7 @@ export const HARMLESS_COMMANDS: ReadonlySet<string> = new Set([
   'health',
   'cluster-health',
   'hashkv',
+  'history',
   'timetolive',
   'validate',
   'watch',
