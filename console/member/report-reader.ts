@@ -1,10 +1,11 @@
 import { LAG_ENTRIES } from '../../src/diagnosis/check-members.js'
 import { clockAheadOf } from '../../src/diagnosis/examination.js'
 import { MemberMetrics } from '../../src/diagnosis/member-metrics.js'
-import type { ClusterReport, MemberReport } from '../data/cluster/examination.js'
+import { type ClusterReport, type MemberReport, needsLiveBytes } from '../data/cluster/examination.js'
 import type { ClusterState } from './cluster-reader.js'
-import type { MemberClient } from './member-client.js'
+import { CallFailure, type MemberClient } from './member-client.js'
 import type { MemberEntry } from './messages.js'
+import { readSpace } from './overview-reader.js'
 
 const COMMITTED = 'etcd_server_proposals_committed_total'
 const APPLIED = 'etcd_server_proposals_applied_total'
@@ -20,7 +21,7 @@ interface MetricsResponse {
 export async function readClusterReport(
   calls: MemberClient,
   { status, members }: Pick<ClusterState, 'status' | 'members'>,
-  signal?: AbortSignal,
+  signal: AbortSignal,
 ): Promise<ClusterReport> {
   let nowMs = Date.now()
   const read = async (member: MemberEntry): Promise<MemberReport> => {
@@ -51,5 +52,20 @@ export async function readClusterReport(
     return { ...report, laterAppliedIndex: (await read(report.member)).metrics?.value(APPLIED) }
   }
   const reports = await Promise.all(first.map(confirmLag))
-  return { status, members: reports, nowMs, user: calls.user }
+  const report = { status, members: reports, nowMs, user: calls.user }
+  if (!needsLiveBytes(report)) return report
+  return { ...report, liveBytes: await readLiveBytes(calls, signal) }
+}
+
+/** Sums the sizes in the member's key index. Undefined if the user may not read all keys. */
+async function readLiveBytes(calls: MemberClient, signal: AbortSignal): Promise<number | undefined> {
+  let sum = 0
+  try {
+    for await (const parts of readSpace(calls, '', signal))
+      for (const { bytes } of parts) sum += bytes
+  } catch (error) {
+    if (error instanceof CallFailure && error.kind === 'denied') return undefined
+    throw error
+  }
+  return sum
 }

@@ -164,10 +164,22 @@ function historyPlan(examination: Examination, space: Space, disarm: readonly st
 
 /** Everything is compacted, but a compaction keeps the tombstones of its own revision. */
 function tombstonePlan(examination: Examination, space: Space, disarm: readonly string[]): Plan {
+  const { liveBytes } = examination
+  const tombstones = 'tombstones, which a compaction keeps at its own revision.'
+  const cause =
+    liveBytes === undefined
+      ? `No old revisions remain. The space is taken by live keys, or by ${tombstones}`
+      : `Live keys take only about ${humanSize(liveBytes)}. The rest is probably ${tombstones}`
+  const inUseBytes = quotaUsageOf(space.observation) ?? space.inUseBytes
+  // A full backend accepts no put, but a deletion also adds a revision.
+  if (liveBytes === undefined || inUseBytes >= space.quotaBytes) {
+    const remedy =
+      'delete at least one unneeded key, and compact again; or restart all members with ' +
+      `${largerQuotaFlag(space)}; then run doctor again`
+    return { cause, remedy, commands: [] }
+  }
   return {
-    cause:
-      `Live keys take only about ${humanSize(examination.liveBytes ?? 0)}. The rest is probably ` +
-      'tombstones, which a compaction keeps at its own revision.',
+    cause,
     remedy: 'write once, and compact again',
     commands: [
       ...defragment(examination, needingDefragmentation(examination.observations)),
@@ -178,7 +190,10 @@ function tombstonePlan(examination: Examination, space: Space, disarm: readonly 
   }
 }
 
-function liveKeysPlan(examination: Examination, { usedBytes, quotaBytes }: Space): Plan {
+const largerQuotaFlag = ({ usedBytes, quotaBytes }: Space): string =>
+  `--quota-backend-bytes ${2 * Math.max(usedBytes, quotaBytes)}`
+
+function liveKeysPlan(examination: Examination, space: Space): Plan {
   const largest = examination.prefixes.slice(0, 3)
   const parts = largest.map(
     ({ prefix, keys, bytes }) => `${shellWord(prefix)} (${keys} keys, about ${humanSize(bytes)})`,
@@ -188,11 +203,10 @@ function liveKeysPlan(examination: Examination, { usedBytes, quotaBytes }: Space
   const commands = largest
     .slice(0, 1)
     .map(({ prefix }) => etcdctl(examination, [...list, ...positional(prefix)]))
-  const raise = `--quota-backend-bytes ${2 * Math.max(usedBytes, quotaBytes)}`
   return {
     cause: `Live keys take the space${where}.`,
     remedy:
-      `restart all members with ${raise}, or delete unneeded keys; then run doctor again` +
+      `restart all members with ${largerQuotaFlag(space)}, or delete unneeded keys; then run doctor again` +
       (commands.length === 0 ? '' : '. This command lists keys of the largest prefix'),
     commands,
   }
@@ -217,10 +231,8 @@ function planFor(
   const isLiveData = pressureObstacle(observation, 'quota')?.reason === 'live_data'
   if (isLiveData || (liveBytes ?? 0) >= liveBytesMax) return liveKeysPlan(examination, fullest)
   const compacted = observation.metrics?.value('etcd_debugging_mvcc_compact_revision') ?? 0
-  if (revisionOf(observation) > compacted) return historyPlan(examination, fullest, disarm)
-  return liveBytes !== undefined && inUseBytes < quotaBytes
-    ? tombstonePlan(examination, fullest, disarm)
-    : liveKeysPlan(examination, fullest)
+  const plan = revisionOf(observation) > compacted ? historyPlan : tombstonePlan
+  return plan(examination, fullest, disarm)
 }
 
 /** One finding for all members, because they hold the same data and are compacted together. */

@@ -1,5 +1,6 @@
 /** Builds the input of the checks of `etcdctl doctor` from what the console can read. */
 import type { ClusterId, MemberId, Term } from '../../../src/base/ids.js'
+import { isSpaceShort } from '../../../src/diagnosis/check-space.js'
 import { findingsOf, uncheckedOf } from '../../../src/diagnosis/diagnose.js'
 import type { Examination, Observation } from '../../../src/diagnosis/examination.js'
 import type { Finding } from '../../../src/diagnosis/finding.js'
@@ -29,6 +30,8 @@ export interface ClusterReport {
   readonly nowMs: number
   /** The signed-in user, for suggested commands. */
   readonly user: string | undefined
+  /** The size of all live keys; undefined = not measured. */
+  readonly liveBytes?: number | undefined
 }
 
 export interface Diagnosis {
@@ -114,6 +117,7 @@ function examinationOf(report: ClusterReport): Examination {
       alarm: alarm === 'CORRUPT' ? 'CORRUPT' : 'NOSPACE',
     })),
     prefixes: [],
+    liveBytes: report.liveBytes,
     unseen: [
       ...(silent === ''
         ? []
@@ -132,6 +136,10 @@ const namesWithoutMetrics = ({ members }: ClusterReport): string[] =>
   members.flatMap(({ member, isUp, metrics }) =>
     isUp && metrics === undefined ? [nameOf(member)] : [],
   )
+
+/** Whether the diagnosis depends on the size of the live keys. */
+export const needsLiveBytes = (report: ClusterReport): boolean =>
+  isSpaceShort(examinationOf(report).observations)
 
 export function diagnose(report: ClusterReport): Diagnosis {
   const examination = examinationOf(report)
