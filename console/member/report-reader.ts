@@ -1,7 +1,11 @@
 import { LAG_ENTRIES } from '../../src/diagnosis/check-members.js'
 import { clockAheadOf } from '../../src/diagnosis/examination.js'
 import { MemberMetrics } from '../../src/diagnosis/member-metrics.js'
-import { type ClusterReport, type MemberReport, needsLiveBytes } from '../data/cluster/examination.js'
+import {
+  type ClusterReport,
+  type MemberReport,
+  needsLiveBytes,
+} from '../data/cluster/examination.js'
 import type { ClusterState } from './cluster-reader.js'
 import { CallFailure, type MemberClient } from './member-client.js'
 import type { MemberEntry } from './messages.js'
@@ -58,7 +62,10 @@ export async function readClusterReport(
 }
 
 /** Sums the sizes in the member's key index. Undefined if the user may not read all keys. */
-async function readLiveBytes(calls: MemberClient, signal: AbortSignal): Promise<number | undefined> {
+async function readLiveBytes(
+  calls: MemberClient,
+  signal: AbortSignal,
+): Promise<number | undefined> {
   let sum = 0
   try {
     for await (const parts of readSpace(calls, '', signal))

@@ -206,7 +206,8 @@ function liveKeysPlan(examination: Examination, space: Space): Plan {
   return {
     cause: `Live keys take the space${where}.`,
     remedy:
-      `restart all members with ${largerQuotaFlag(space)}, or delete unneeded keys; then run doctor again` +
+      `restart all members with ${largerQuotaFlag(space)}, or delete unneeded keys; ` +
+      'then run doctor again' +
       (commands.length === 0 ? '' : '. This command lists keys of the largest prefix'),
     commands,
   }

@@ -242,7 +242,7 @@ test('the observer gets each request with its outcome', async () => {
   const ended = host.member.beginWork('hash')
   group.nowMs += 50
   ended()
-  host.member.readEnded('range', false, 20)
+  host.member.readEnded('range', false, 20, { key: 'a' })
   const reply = { header: undefined, kvs: [], more: false, count: 0 }
   host.member.rangeServed(rpc.RangeRequest.create(), { key: 'a' }, 10, { reply, revision: 1 })
   expect(host.observed).toEqual([

@@ -13,6 +13,14 @@ interface LatencyRecorderOptions extends Pick<MemberOptions, 'clock' | 'observer
   readonly events: Pick<LogMessages, 'failedApply' | 'slowApply' | 'slowRange'>
 }
 
+type RangeKeys = Readonly<{ key: string; end?: string }>
+
+const observedRange = ({ key, end = '' }: RangeKeys) =>
+  ({
+    operation: 'range',
+    request: { key: bytesFromLatin1(key), rangeEnd: bytesFromLatin1(end) },
+  }) as const
+
 /** Records latencies for metrics, and logs slow and failed requests. */
 export class LatencyRecorder {
   readonly #options: LatencyRecorderOptions
@@ -33,7 +41,7 @@ export class LatencyRecorder {
   /** Records a successful range request that arrived at `startedMs`. */
   rangeServed(
     request: RangeOptions,
-    query: Readonly<{ key: string; end?: string }>,
+    query: RangeKeys,
     startedMs: number,
     answer: ServedRange,
   ): void {
@@ -41,11 +49,8 @@ export class LatencyRecorder {
     const tookMs = clock.monotonicMs() - startedMs
     observer?.rangeServed(tookMs)
     const slowest = observer?.slowest
-    if (slowest !== undefined && tookMs > slowest.aboveMs) {
-      const { key, end = '' } = query
-      const request = { key: bytesFromLatin1(key), rangeEnd: bytesFromLatin1(end) }
-      slowest.add({ asked: { operation: 'range', request }, isSuccess: true, tookMs })
-    }
+    if (slowest !== undefined && tookMs > slowest.aboveMs)
+      slowest.add({ asked: observedRange(query), isSuccess: true, tookMs })
     if (tookMs <= settings.warningApplyMs) return
     this.slowCount++
     events.slowRange(request, query, tookMs, rangeResponseText(answer))
@@ -56,15 +61,17 @@ export class LatencyRecorder {
     read: 'range' | 'readonlyTxn',
     isSuccess: boolean,
     startedMs: number,
-    request?: TxnRequest,
+    request: TxnRequest | RangeKeys,
   ): void {
     const { clock, observer } = this.#options
     if (observer === undefined) return
     const tookMs = clock.monotonicMs() - startedMs
     observer.readEnded(read, isSuccess, tookMs)
     const { slowest } = observer
-    if (request === undefined || slowest === undefined || tookMs <= slowest.aboveMs) return
-    slowest.add({ asked: { operation: 'readonlyTxn', request }, isSuccess, tookMs })
+    if (slowest === undefined || tookMs <= slowest.aboveMs) return
+    const asked =
+      'key' in request ? observedRange(request) : ({ operation: 'readonlyTxn', request } as const)
+    slowest.add({ asked, isSuccess, tookMs })
   }
 
   ended(proposal: Proposal, { kind }: ProposalOutcome, nowMs?: number): void {

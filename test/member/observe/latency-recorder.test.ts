@@ -72,7 +72,7 @@ test("records a range's latency from its arrival", () => {
 
 test('records failed reads and read-only transactions', () => {
   const request = TxnRequest.create()
-  times.readEnded('range', false, nowMs - 60)
+  times.readEnded('range', false, nowMs - 60, { key: 'k\xff' })
   times.readEnded('readonlyTxn', true, nowMs - 50, request)
   times.readEnded('readonlyTxn', false, nowMs - 60, request)
   expect(calls).toEqual([
@@ -81,7 +81,8 @@ test('records failed reads and read-only transactions', () => {
     ['read', 'readonlyTxn', false, 60],
   ])
   const asked = { operation: 'readonlyTxn', request }
-  expect(slowest).toEqual([{ asked, isSuccess: false, tookMs: 60 }])
+  const range = { operation: 'range', request: { key, rangeEnd: new Uint8Array(0) } }
+  expect(slowest).toEqual([range, asked].map((asked) => ({ asked, isSuccess: false, tookMs: 60 })))
 })
 
 test("records a proposal's latency with its request", () => {

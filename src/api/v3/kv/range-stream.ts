@@ -67,7 +67,7 @@ export function rangeStreamMethod(context: ServiceContext): RpcMethod {
           else if (failure === 'LEADER_CHANGED' && retriesLeft-- > 0) linearize()
           else {
             call.fail(failureOf(failure))
-            range.latency.failed()
+            range.latency.failed(range.request)
           }
         }
         linearize()
@@ -98,7 +98,7 @@ function streamInSlot(context: ServiceContext, range: StreamedRange, call: Call)
   })
   const observed = observedCall(call, (failure) => {
     release()
-    if (failure !== undefined && !call.isCancelled) range.latency.failed()
+    if (failure !== undefined && !call.isCancelled) range.latency.failed(range.request)
   })
 }
 

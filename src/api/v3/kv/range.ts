@@ -168,11 +168,11 @@ function replyKeys(context: ServiceContext, range: RangeCall, page: KeysPage | R
 /** Fails a range and reports the failure to the member's metrics. */
 export function failRange(
   { member }: ServiceContext,
-  { call, startedMs }: RangeCall,
+  { call, query, startedMs }: RangeCall,
   failure: RpcFailure,
 ): void {
   call.fail(failure)
-  member.readEnded('range', false, startedMs)
+  member.readEnded('range', false, startedMs, query)
 }
 
 function chunkedRange(

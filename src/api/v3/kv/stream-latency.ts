@@ -42,7 +42,7 @@ export class StreamLatency {
     })
   }
 
-  failed(): void {
-    this.#member.readEnded('range', false, this.#startedMs)
+  failed(request: RangeRequest): void {
+    this.#member.readEnded('range', false, this.#startedMs, queryOf(request))
   }
 }
