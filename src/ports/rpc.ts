@@ -20,6 +20,17 @@ export interface PeerCertificate {
   readonly commonName: string
 }
 
+/** A watch stream with its current number of watchers, or a lease keep-alive stream. */
+export type OpenStream = { readonly watcherCount: number } | 'keep-alive'
+
+/** What a handler contributes to the statistics of a call's client. */
+export interface CallAttribution {
+  /** Names the authenticated user, '' if there is none, and says whether the call writes. */
+  identify(user: string, isWrite: boolean): void
+  /** Counts the call as this stream until it ends. Call it at most once. */
+  addStream(stream: OpenStream): void
+}
+
 /** Information about a call, available to every handler. Metadata is decoded on first use. */
 export interface CallContext {
   /**
@@ -31,6 +42,8 @@ export interface CallContext {
   readonly remoteAddress: string
   /** Present only on a verified client certificate. */
   readonly peerCertificate: PeerCertificate | undefined
+  /** Undefined for a call from within the process. */
+  readonly meter?: CallAttribution | undefined
   /** The client's deadline on the monotonic clock, in ms; Infinity if it set none. */
   readonly deadlineMs: number
   /**

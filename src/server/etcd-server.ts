@@ -6,8 +6,10 @@ import { NO_MEMBER } from '../base/ids.js'
 import { invariant } from '../base/invariant.js'
 import { urlTexts } from '../config/urls/server-url.js'
 import type { Member } from '../member/member.js'
+import { ClientTable } from '../net/clients/client-table.js'
 import type { ClientChannel } from '../net/grpc/client-channel.js'
 import { RpcError } from '../net/grpc/rpc-error.js'
+import { systemClock } from '../platform/system.js'
 import { SERVER_STOPPED } from './client-port/client-port.js'
 import { MetricsPort } from './client-port/metrics-port.js'
 import { ServerLifecycle, type ServerRun } from './lifecycle/server-lifecycle.js'
@@ -34,6 +36,7 @@ export class EtcdServer {
   #options: ServerOptions
   readonly #resetMetrics: () => void
   readonly #opsSource: OpsSource
+  readonly #clients: ClientTable
   readonly #metricsPort: MetricsPort
   readonly #lifecycle: ServerLifecycle<Run, LateDamage>
 
@@ -51,7 +54,14 @@ export class EtcdServer {
         ? () => this.#parts.clientPort.isAuditBlocked
         : undefined,
     }
-    this.#metricsPort = new MetricsPort({ config, log, source: this.#opsSource })
+    const { clock = systemClock } = options
+    this.#clients = new ClientTable(() => clock.monotonicMs())
+    this.#metricsPort = new MetricsPort({
+      config,
+      log,
+      clients: this.#clients,
+      source: this.#opsSource,
+    })
     this.#lifecycle = new ServerLifecycle({
       createRun: (abort, damage) => this.#createRun(abort, damage),
       repairableDamageIn: (error) =>
@@ -132,6 +142,7 @@ export class EtcdServer {
     const parts = createServerParts(this.#options, {
       abort,
       damage,
+      clients: this.#clients,
       metricsPort: this.#metricsPort,
       opsSource: this.#opsSource,
       onSelfRepair: () => this.#lifecycle.onSelfRepair(),

@@ -114,3 +114,64 @@ export const MetricsResponse = define('overviewpb.MetricsResponse', {
   timeMs: counter(3),
 })
 export type MetricsResponse = Decoded<typeof MetricsResponse>
+
+export const ClientsRequest = define('overviewpb.ClientsRequest', {
+  /** 0 = the member that receives the request. */
+  memberId: id<MemberId>(1),
+  /** 0 = as many as a member lists. */
+  limit: uint32(2),
+})
+
+export const ClientCertificate = define('overviewpb.ClientCertificate', {
+  subject: string(1),
+  issuer: string(2),
+  serial: string(3),
+  notAfterMs: counter(4),
+  /** SHA-256 of the public key of each CA in the verified chain. */
+  issuerKeys: repeated(string(5)),
+})
+export type ClientCertificate = Decoded<typeof ClientCertificate>
+
+export const Client = define('overviewpb.Client', {
+  host: string(1),
+  user: string(2),
+  library: string(3),
+  certificate: message(4, () => ClientCertificate),
+  address: string(5),
+  connections: uint32(6),
+  ageMs: counter(7),
+  /** 0 while a connection is open. */
+  goneMs: counter(8),
+  calls: counter(9),
+  writes: counter(10),
+  readBytes: counter(11),
+  writtenBytes: counter(12),
+  watches: uint32(13),
+  keepAliveStreams: uint32(14),
+})
+export type Client = Decoded<typeof Client>
+
+export const ClientsResponse = define('overviewpb.ClientsResponse', {
+  outcome: enumeration(1, OUTCOMES),
+  /** The busiest first. */
+  clients: repeated(message(2, () => Client)),
+  /** The period that the calls and bytes cover. */
+  windowMs: counter(3),
+  /** Every client that was seen less than this long ago is listed. */
+  completeMs: counter(4),
+  dropped: counter(5),
+})
+export type ClientsResponse = Decoded<typeof ClientsResponse>
+
+export const SettingsRequest = define('overviewpb.SettingsRequest', {
+  /** 0 = the member that receives the request. */
+  memberId: id<MemberId>(1),
+})
+
+export const Setting = define('overviewpb.Setting', { name: string(1), value: string(2) })
+export type Setting = Decoded<typeof Setting>
+
+export const SettingsResponse = define('overviewpb.SettingsResponse', {
+  outcome: enumeration(1, OUTCOMES),
+  settings: repeated(message(2, () => Setting)),
+})

@@ -1,6 +1,7 @@
 import type { IncomingMessage } from 'node:http'
 import type { Socket } from 'node:net'
 import type { Duplex } from 'node:stream'
+import { connectionOf } from '../../net/clients/client-connection.js'
 import type { MemoryCallOptions } from '../../net/grpc/memory-call.js'
 import { parseTimeout } from '../../net/grpc/timeout.js'
 import { canonicalName } from '../../net/http1/canonical-header-name.js'
@@ -17,8 +18,15 @@ const TIMEOUT_LENGTH_MAX = 19
 /** Call options of a fast-path request, which has no `Grpc-*` headers. */
 export function fastPathOptionsOf({ authorization, socket }: Requester): MemoryCallOptions {
   const metadata = authorization === '' ? NO_METADATA : { authorization }
-  return { metadata, remoteAddress: addressOf(socket), client: new HttpCaller(socket) }
+  return optionsOf(socket, metadata)
 }
+
+const optionsOf = (socket: Duplex, metadata: Record<string, string>): MemoryCallOptions => ({
+  metadata,
+  remoteAddress: addressOf(socket),
+  client: new HttpCaller(socket),
+  connection: connectionOf(socket),
+})
 
 const NO_METADATA = {}
 
@@ -45,7 +53,7 @@ export function callOptionsOf(request: IncomingMessage): MemoryCallOptions {
       metadata[name.slice(METADATA.length)] = name.endsWith('-bin') ? binary(name, value) : value
     }
   }
-  const options = { metadata, remoteAddress: addressOf(socket), client: new HttpCaller(socket) }
+  const options = optionsOf(socket, metadata)
   const given = headers['grpc-timeout']
   if (typeof given !== 'string' || given === '') return options
   const timeoutMs = parseTimeout(given, TIMEOUT_LENGTH_MAX)

@@ -25,6 +25,7 @@ import { messageText } from './json-response.js'
 import { OpenCalls } from './open-calls.js'
 import { openApiDocument } from './openapi.js'
 import { METHOD_OF_PATH } from './paths.js'
+import { type CertificateNames, rootCertificateOf } from './root-certificate.js'
 import { serveStream } from './streams.js'
 import { isOverWebSocket } from './web-socket-lines.js'
 
@@ -38,6 +39,8 @@ export interface GatewayOptions {
   readonly callsMax?: number
   /** Default: unlimited. */
   readonly budget?: MemoryBudget
+  /** Only with --client-cert-auth. */
+  readonly certificateNames?: CertificateNames | undefined
   readonly onError: (error: unknown) => void
 }
 
@@ -217,7 +220,9 @@ export class Gateway {
           const message = `the request's body is larger than ${bodyBytesMax} bytes`
           throw new RpcError({ status: STATUS.RESOURCE_EXHAUSTED, message })
         }
-        const given = callOptionsOf(request)
+        const namesOf = isOverWebSocket(request) ? undefined : this.#options.certificateNames
+        const peerCertificate = rootCertificateOf(request, called.path, namesOf)
+        const given = { ...callOptionsOf(request), peerCertificate }
         const encoded = encodeRequestShared(method.request, body.bytes.toString('latin1')).slice()
         checkSize(encoded, receiveBytesMax)
         const signal = this.#openCalls.begin(response)

@@ -69,6 +69,8 @@ const SERVICES: Readonly<Record<string, Readonly<Record<string, string>>>> = {
     'overview/space': 'Space',
     'overview/slow-requests': 'SlowRequests',
     'overview/metrics': 'Metrics',
+    'overview/clients': 'Clients',
+    'overview/settings': 'Settings',
   },
 }
 

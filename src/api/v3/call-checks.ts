@@ -9,6 +9,7 @@ import type { CallContext, RequestListener } from '../../ports/rpc.js'
 import type { Codec } from '../../wire/codec.js'
 import type { Caller } from './access.js'
 import type { ServiceContext } from './service-context.js'
+import { isWriteCall } from './write-calls.js'
 
 /** Whether a learner serves the method. */
 export type LearnerRule = 'refused-on-learner' | 'allowed-on-learner'
@@ -65,6 +66,7 @@ function callerOf(
 ): Caller | ErrorCode {
   const found = access.authenticate(call)
   const caller = typeof found === 'string' ? ANONYMOUS : found
+  call.meter?.identify(caller.username, isWriteCall(path, request))
   const refusal = access.authorize(caller, path, request)
   if (refusal === undefined) return caller
   return typeof found === 'string' ? found : refusal

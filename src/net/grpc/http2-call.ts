@@ -2,6 +2,7 @@ import { isBytes } from '../../base/any-realm.js'
 import type { Part } from '../../base/bytes/buffer-pool.js'
 import { isGoClient } from '../../base/net/go-client.js'
 import type { ChunkedResponse, PeerCertificate, RpcFailure, RpcMethod } from '../../ports/rpc.js'
+import { connectionOf } from '../clients/client-connection.js'
 import { ERROR, FRAME_BYTES_MAX } from '../http2/protocol.js'
 import type { Http2Stream, StreamConsumer } from '../http2/stream.js'
 import {
@@ -65,7 +66,7 @@ export class Http2Call extends ServerCall implements StreamConsumer {
     headers: RequestHeaders,
   ) {
     const nowMs = host.nowMs()
-    super(host, method, nowMs, nowMs + headers.timeoutMs)
+    super(host, method, nowMs, nowMs + headers.timeoutMs, connectionOf(connection.socket))
     this.connection = connection
     this.headers = headers
     this.#stream = stream
@@ -121,6 +122,7 @@ export class Http2Call extends ServerCall implements StreamConsumer {
 
   override onRequest(bytes: Uint8Array, start: number, end: number): void {
     this.connection.drainer?.onRequest(this.headers, bytes, start, end)
+    this.meter?.addRequestBytes(end - start)
     super.onRequest(bytes, start, end)
   }
 
@@ -156,7 +158,7 @@ export class Http2Call extends ServerCall implements StreamConsumer {
       super.writeMessage(response)
       return
     }
-    const { host, method } = this
+    const { method } = this
     this.#sendHeaders()
     const bytesMax = this.#sendBytesMax
     let length: number
@@ -166,7 +168,7 @@ export class Http2Call extends ServerCall implements StreamConsumer {
       this.failWithError(error)
       return
     }
-    if (this.#checkSendLimit(length, bytesMax)) host.observer?.sent(method, length)
+    if (this.#checkSendLimit(length, bytesMax)) this.#countSent(length)
   }
 
   get isZeroCopy(): boolean {
@@ -178,7 +180,7 @@ export class Http2Call extends ServerCall implements StreamConsumer {
     for (const part of parts) length += part.length
     if (!this.#checkSendLimit(length, this.#sendBytesMax)) return
     this.#sendHeaders()
-    this.host.observer?.sent(this.method, length)
+    this.#countSent(length)
     if (this.headers.encoding === 'gzip') sendGzip(this.#stream, concatenate(parts))
     else sendParts(this.#stream, parts, length)
   }
@@ -198,7 +200,7 @@ export class Http2Call extends ServerCall implements StreamConsumer {
       // A chunked response has one of few send slots, and queues one chunk at a time.
       this.#stream.sendParts(chunk, true)
     }
-    this.streamChunks(chunks, write, () => this.host.observer?.sent(this.method, length))
+    this.streamChunks(chunks, write, () => this.#countSent(length))
   }
 
   protected writeStatus(failure: RpcFailure | undefined): void {
@@ -223,6 +225,11 @@ export class Http2Call extends ServerCall implements StreamConsumer {
         failureTrailersOnly(failure, stream.headerListBytesMax, 200, responseType),
       )
     }
+  }
+
+  #countSent(bytes: number): void {
+    this.host.observer?.sent(this.method, bytes)
+    this.meter?.addResponseBytes(bytes)
   }
 
   #sendHeaders(): void {

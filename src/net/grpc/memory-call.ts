@@ -3,6 +3,7 @@ import { ownedBytes } from '../../base/bytes/owned-bytes.js'
 import { isCallerGone, type WaitingCaller } from '../../base/caller-gone.js'
 import { invariant } from '../../base/invariant.js'
 import type { ChunkedResponse, PeerCertificate, RpcFailure, RpcMethod } from '../../ports/rpc.js'
+import type { ClientConnection } from '../clients/client-connection.js'
 import { CANCELLED, DEADLINE_EXCEEDED, outOfMemory } from './call-failures.js'
 import type { CallHost } from './call-host.js'
 import type { ClientCallOptions } from './client-channel.js'
@@ -18,6 +19,8 @@ export interface MemoryCallOptions extends ClientCallOptions {
   readonly peerCertificate?: PeerCertificate | undefined
   /** That client. Unlike an aborted `signal`, its departure does not end the call. */
   readonly client?: WaitingCaller
+  /** That client's connection, which counts the call. It counts the bytes of its socket itself. */
+  readonly connection?: ClientConnection | undefined
   /** Whether responses count against the memory budget until the caller asks for the next one. */
   readonly countsOutput?: boolean
 }
@@ -67,7 +70,8 @@ export class MemoryCall extends ServerCall {
 
   constructor(host: CallHost, method: RpcMethod, options: MemoryCallOptions) {
     const nowMs = host.nowMs()
-    super(host, method, nowMs, nowMs + (options.timeoutMs ?? Number.POSITIVE_INFINITY))
+    const deadlineMs = nowMs + (options.timeoutMs ?? Number.POSITIVE_INFINITY)
+    super(host, method, nowMs, deadlineMs, options.connection)
     this.#options = options
     this.remoteAddress = options.remoteAddress ?? EMBEDDED_ADDRESS
     this.peerCertificate = options.peerCertificate

@@ -11,6 +11,8 @@ import type {
   UnaryMethod,
 } from '../../ports/rpc.js'
 import { ELEMENTS_UNLIMITED, Reader, TooManyElements } from '../../wire/reader.js'
+import { CallMeter } from '../clients/call-meter.js'
+import type { ClientConnection } from '../clients/client-connection.js'
 import {
   DEADLINE_EXCEEDED,
   failureOfHandler,
@@ -58,6 +60,7 @@ export abstract class ServerCall implements DeadlineEntry, UnaryCall<unknown>, S
   /** Responses that were passed to `send`. Read-only for other classes. */
   sentCount = 0
   readonly deadlineMs: number
+  readonly meter: CallMeter | undefined
 
   protected readonly host: CallHost
   protected readonly method: RpcMethod
@@ -74,7 +77,14 @@ export abstract class ServerCall implements DeadlineEntry, UnaryCall<unknown>, S
   #chunkSender: ChunkSender | undefined
 
   /** Both times are on the clock of `host.nowMs`. Only the observer uses `startedMs`. */
-  constructor(host: CallHost, method: RpcMethod, startedMs: number, deadlineMs: number) {
+  constructor(
+    host: CallHost,
+    method: RpcMethod,
+    startedMs: number,
+    deadlineMs: number,
+    client?: ClientConnection,
+  ) {
+    this.meter = client && new CallMeter(client, this)
     this.host = host
     this.method = method
     this.#startedMs = startedMs
@@ -196,7 +206,10 @@ export abstract class ServerCall implements DeadlineEntry, UnaryCall<unknown>, S
     try {
       if (method.kind === 'unary') this.#handleUnary(method, request, viewOf(bytes, start, end))
       else if (method.kind === 'server-stream') method.handle(request, this)
-      else this.#requestListener?.onRequest(request)
+      else {
+        this.meter?.count()
+        this.#requestListener?.onRequest(request)
+      }
     } catch (error) {
       this.failWithError(error)
     }
@@ -341,6 +354,7 @@ export abstract class ServerCall implements DeadlineEntry, UnaryCall<unknown>, S
     if (this.#requestBytes > 0) host.memory?.budget.release('requests', this.#requestBytes)
     this.#chunkSender?.close()
     const status = failure === undefined ? STATUS.OK : failure.status
+    this.meter?.finish()
     host.observer?.handled(this.method, status, host.nowMs() - this.#startedMs, this)
     this.writeStatus(failure)
   }

@@ -22,6 +22,8 @@ export class MemorySocket extends Duplex {
   readonly encrypted: boolean
   /** The real connection that this socket represents. */
   readonly origin: SocketOrigin
+  bytesRead = 0
+  bytesWritten = 0
   readonly #side: 'client' | 'server'
   /** The other end; itself only within `createPair`. */
   #peer: MemorySocket = this
@@ -55,6 +57,7 @@ export class MemorySocket extends Duplex {
 
   // Delivers on the next tick, so that an exception of the reader is not thrown at the writer.
   override _write(chunk: Buffer, _encoding: string, done: () => void): void {
+    this.bytesWritten += chunk.length
     process.nextTick(() => this.#peer.#receive(chunk, done))
   }
 
@@ -79,6 +82,7 @@ export class MemorySocket extends Duplex {
   }
 
   #receive(chunk: Buffer, done: () => void): void {
+    this.bytesRead += chunk.length
     if (this.destroyed || this.push(chunk)) done()
     else this.#pendingWrite = done
   }

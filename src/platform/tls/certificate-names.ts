@@ -20,6 +20,17 @@ export interface AllowedNames {
 }
 
 const NOT_ALLOWED = 'client certificate authentication failed'
+/** A longer distinguished name is truncated, characters. */
+const NAME_LENGTH_MAX = 200
+
+/** A subject or an issuer as `O=example,CN=app`. Node.js omits an empty name. */
+export function distinguishedName(name: object | undefined): string {
+  const attributes = Object.entries(name ?? {}).flatMap(([type, values]) =>
+    [values].flat().map((value) => `${type}=${value}`),
+  )
+  // The copy lets go of the rest, and replaces half a surrogate pair.
+  return Buffer.from(attributes.join().slice(0, NAME_LENGTH_MAX)).toString()
+}
 
 /**
  * Canonical form of an address: IPv4-mapped IPv6 as IPv4, IPv6 without leading zeros. A link-local

@@ -3,7 +3,7 @@
  * `X509Certificate` exposes neither encoded names nor constraints, and accepts more than Go.
  */
 import { isUtf8 } from 'node:buffer'
-import { X509Certificate } from 'node:crypto'
+import { createHash, X509Certificate } from 'node:crypto'
 import { type Extensions, parseExtensions } from './certificate-extensions.js'
 import { DER, DerValue, take } from './der.js'
 import { certificatePem } from './pem.js'
@@ -82,6 +82,10 @@ export function parseCertificate(raw: Buffer): Certificate {
     ...parseExtensions(extensions?.first(EXTENSIONS).children(DER.sequence) ?? []),
   }
 }
+
+/** Identifies a CA, also one that has the name of another, or that has been reissued. */
+export const keyDigestOf = ({ publicKey }: Certificate): string =>
+  createHash('sha256').update(publicKey).digest('hex')
 
 function parseKey(publicKey: DerValue): Pick<Certificate, 'keyType' | 'rsa'> {
   const malformed = (): Error => new Error('x509: malformed public key')

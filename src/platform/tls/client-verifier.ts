@@ -1,6 +1,13 @@
 import type { TLSSocket } from 'node:tls'
-import type { Certificate } from './certificate.js'
-import { type AllowedNames, hasAllowlist, nameProblem, namesOf } from './certificate-names.js'
+import type { ClientCertificate } from '../../wire/overviewpb.js'
+import { type Certificate, keyDigestOf } from './certificate.js'
+import {
+  type AllowedNames,
+  distinguishedName,
+  hasAllowlist,
+  nameProblem,
+  namesOf,
+} from './certificate-names.js'
 import { timeProblem, verifyPath } from './certificate-path.js'
 import { ALERT, type Alert } from './handshake-alert.js'
 import { linkedChain, presentedChain, presentedChainLeaks } from './peer-chain.js'
@@ -27,8 +34,17 @@ interface VerifiedClient {
   readonly candidates: readonly Buffer[]
   readonly commonNames: readonly string[]
   readonly firstToExpire: Pick<Certificate, 'notBeforeMs' | 'notAfterMs'>
+  readonly summary: Omit<ClientCertificate, 'subject' | 'issuer'>
 }
 const verifiedClients = new WeakMap<TLSSocket, VerifiedClient>()
+const leafNames = new WeakMap<TLSSocket, Pick<ClientCertificate, 'subject' | 'issuer'>>()
+
+/** A client's verified certificate, as operators see it; undefined if it has none. */
+export function verifiedClientCertificate(socket: TLSSocket): ClientCertificate | undefined {
+  const names = leafNames.get(socket)
+  const summary = verifiedClients.get(socket)?.summary
+  return names && summary && { ...names, ...summary }
+}
 
 /** The common names in a client's verified chain, leaf first; empty if it has none. */
 export const verifiedCommonNames = (socket: TLSSocket): readonly string[] =>
@@ -68,6 +84,11 @@ export class ClientVerifier {
       const alert = isTls13 ? ALERT.certificateRequired : ALERT.handshakeFailure
       return { reason: "tls: client didn't provide a certificate", alert }
     }
+    const { subject, issuer } = leaf
+    leafNames.set(socket, {
+      subject: distinguishedName(subject),
+      issuer: distinguishedName(issuer),
+    })
     // Where reading the presented chain leaks memory, try the linked chain first. It nearly always
     // suffices, but only the presented chain can justify a rejection.
     const triesLinked = presentedChainLeaks() && !this.#rules.hasHadIssuerCycle()
@@ -122,11 +143,18 @@ export class ClientVerifier {
       b.notAfterMs < a.notAfterMs ? b : a,
     )
     const commonNames = chain.map(({ commonName }) => commonName)
+    const [leaf, ...issuers] = chain
     verifiedClients.set(socket, {
       certificates,
       candidates,
       commonNames,
       firstToExpire: { notBeforeMs, notAfterMs },
+      summary: {
+        serial: leaf?.serial ?? '',
+        notAfterMs: leaf?.notAfterMs ?? 0,
+        // A certificate that is in the CA file stands for its own issuer.
+        issuerKeys: (issuers.length > 0 ? issuers : chain).map(keyDigestOf),
+      },
     })
     return undefined
   }

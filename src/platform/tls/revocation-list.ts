@@ -61,8 +61,13 @@ export class RevocationList {
 
   /** A check against the last good list, for many connections. It does not touch the file. */
   currentCheck(): RevocationCheck {
+    return checkOf(this.currentSerials() ?? new Set())
+  }
+
+  /** The serial numbers of the last good list; undefined if there has been none. */
+  currentSerials(): ReadonlySet<string> | undefined {
     this.#refresh()
-    return checkOf(this.#revoked ?? new Set())
+    return this.#revoked
   }
 
   #refresh(): string | undefined {

@@ -132,6 +132,11 @@ export class TlsIdentity {
     return this.options.clientCertAuth || this.options.trustedCaFile !== ''
   }
 
+  /** The CAs that clients are verified against, from the newest good file. */
+  get clientCas(): Trust['anchors'] {
+    return this.#clientTrust().anchors
+  }
+
   /**
    * The context for the next handshake: the same object until files are reloaded. If they are
    * incomplete or do not match, the last good ones stay in use.

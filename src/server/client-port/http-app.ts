@@ -8,6 +8,7 @@ import { sendRedirect, sendText } from '../../net/http1/response/fastify-reply.j
 import type { OpenResponses } from '../../net/http1/response/open-responses.js'
 import { redirectOfUrl } from '../../net/http1/response/redirect.js'
 import { type HeaderList, setHeaders } from '../../net/http1/response/send.js'
+import { countNodeRequest } from './track-clients.js'
 
 interface HttpAppOptions {
   readonly source: OpsSource
@@ -37,6 +38,7 @@ export async function createHttpApp(options: HttpAppOptions): Promise<FastifyIns
     exposeHeadRoutes: false,
     serverFactory: (handle) =>
       createGoHttpServer((request, response) => {
+        countNodeRequest(request)
         const headers = admit(request, response)
         if (headers !== undefined && maybeUpgrade?.(request) === true) return
         openAnswers.addResponse(response)

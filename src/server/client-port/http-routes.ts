@@ -15,6 +15,7 @@ import type { AccessControl } from '../../net/http1/access-control.js'
 import { createFastPath } from '../../net/http1/fast-path/connection.js'
 import type { OpenResponses } from '../../net/http1/response/open-responses.js'
 import { createHttpApp } from './http-app.js'
+import { countRequest } from './track-clients.js'
 import { webSocketUpgrader } from './websocket-upgrade.js'
 
 export interface ClientHttpOptions {
@@ -71,7 +72,14 @@ export async function createClientHttp(options: ClientHttpOptions): Promise<Clie
   })
   const calls = gateway?.fastPathRoutes
   if (v2 === undefined && calls === undefined) return { app, http1: serve }
-  const shared = { keys: v2?.keys, calls, budget, openAnswers, fallback: serve }
+  const shared = {
+    keys: v2?.keys,
+    calls,
+    budget,
+    openAnswers,
+    fallback: serve,
+    onRequest: countRequest,
+  }
   const plainLane = createFastPath({ ...shared, access: access.forFastPath(false) })
   const secureLane = createFastPath({ ...shared, access: access.forFastPath(true) })
   const http1 = (socket: Socket): void =>

@@ -1,7 +1,7 @@
-import type { Socket } from 'node:net'
 import type { FastifyInstance } from 'fastify'
 import type { OpsSource } from '../../api/ops/ops-routes.js'
 import type { ServerConfig } from '../../config/server-config.js'
+import type { ClientTable } from '../../net/clients/client-table.js'
 import { AccessControl } from '../../net/http1/access-control.js'
 import { OpenResponses } from '../../net/http1/response/open-responses.js'
 import { waitWhile } from '../../platform/timers.js'
@@ -11,6 +11,7 @@ import type { ConnectionLimits } from '../listeners/descriptor-budget.js'
 import { UrlListeners } from '../listeners/url-listeners.js'
 import { type AccessConfig, pageRulesOf } from './access-rules.js'
 import { createHttpApp } from './http-app.js'
+import { trackHttp1 } from './track-clients.js'
 
 /** How long responses that are in flight at shutdown may take, ms. */
 const DELIVERY_GRACE_MS = 1000
@@ -19,6 +20,7 @@ interface MetricsPortOptions {
   readonly config: Pick<ServerConfig, 'listenMetricsUrls' | 'reusePort'> & AccessConfig
   readonly log: Log
   readonly source: OpsSource
+  readonly clients: ClientTable
 }
 
 /**
@@ -51,7 +53,7 @@ export class MetricsPort {
 
   /** Starts serving at the first call. */
   async serve(identity: TlsIdentity | undefined): Promise<void> {
-    const { config, source } = this.#options
+    const { clients, config, source } = this.#options
     if (config.listenMetricsUrls.length === 0 || this.#app !== undefined) return
     const access = new AccessControl(pageRulesOf(config))
     const app = await createHttpApp({
@@ -62,7 +64,9 @@ export class MetricsPort {
       addRoutes: () => undefined,
     })
     this.#app = app
-    const targets = { http1: (socket: Socket): void => void app.server.emit('connection', socket) }
+    const targets = {
+      http1: trackHttp1(clients, (socket) => app.server.emit('connection', socket)),
+    }
     this.#listeners.serve({ plain: targets, secure: identity && { identity, targets } })
   }
 

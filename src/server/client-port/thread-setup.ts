@@ -7,6 +7,7 @@ import { totalmem } from 'node:os'
 import type { Duplex } from 'node:stream'
 import type { Metrics } from '../../api/ops/metrics.js'
 import type { ServerConfig } from '../../config/server-config.js'
+import type { ClientTable } from '../../net/clients/client-table.js'
 import type { CallMemory } from '../../net/grpc/call-memory.js'
 import type { Http2Limits } from '../../net/http2/limits.js'
 import { IS_LINUX, IS_WINDOWS } from '../../platform/operating-system.js'
@@ -36,6 +37,7 @@ interface ThreadServiceOptions {
   readonly identities: Identities
   readonly limit: ConnectionLimit | undefined
   readonly connections: ConnectionMemory
+  readonly clients: ClientTable
   readonly memory: CallMemory
   readonly receiveBytesMax: number
   readonly http2Limits: Partial<Http2Limits>
@@ -131,6 +133,7 @@ export function threadService(port: ThreadServiceOptions): ThreadService {
     },
     methods,
     memory: port.memory,
+    clients: port.clients,
     limit: {
       add: () => {
         limit?.add()

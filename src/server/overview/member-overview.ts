@@ -10,16 +10,20 @@ import { RevisionHistory, type RevisionSample } from '../../api/v3/overview/revi
 import type { SlowestRequests } from '../../api/v3/overview/slowest-requests.js'
 import type { MemberId } from '../../base/ids.js'
 import type { Member } from '../../member/member.js'
+import { CLIENT_SAMPLE_INTERVAL_MS, type ClientTable } from '../../net/clients/client-table.js'
 import type { CallOptions } from '../../net/peer/calls/cluster-discovery.js'
 import { parseDialUrl } from '../../net/peer/http/dial-url.js'
 import { callPeer } from '../../net/peer/http/peer-request.js'
 import type { PeerTransport } from '../../net/peer/peer-transport.js'
 import type { Clock } from '../../ports/clock.js'
 import {
+  ClientsResponse,
   HistoryResponse,
   MetricsResponse,
   type RevisionMark,
   RevisionsResponse,
+  type Setting,
+  SettingsResponse,
   SlowRequestsResponse,
 } from '../../wire/overviewpb.js'
 import type { ServerTimers } from '../lifecycle/server-timers.js'
@@ -27,8 +31,10 @@ import { HistorySampler } from './history-sampler.js'
 
 /** Path prefix on the peer port, followed by the name of the part. etcd does not have it. */
 const PEER_PATH = '/members/overview/'
-/** The largest response has the metrics of 1,000 tenants with long names, about 2 MB. */
-const RESPONSE_BYTES_MAX = 4 * 1024 * 1024
+/** The limit of a list of clients is part of the path, as in `clients/200`. */
+const CLIENTS_PART = /^clients\/(\d{1,10})$/
+/** The largest response lists 10,000 clients with the longest names, about 10 MB. */
+const RESPONSE_BYTES_MAX = 16 * 1024 * 1024
 
 /**
  * What a caller of the peer port may read. `open-metrics` is what `/metrics` shows without a login:
@@ -44,11 +50,13 @@ interface MemberOverviewOptions {
   readonly timers: ServerTimers
   /** The slowest requests, as recorded by the member. */
   readonly slowRequests: SlowestRequests
+  readonly clients: ClientTable
+  readonly settings: () => readonly Setting[]
   /** Options for calls to other members. */
   readonly calls: CallOptions
 }
 
-/** Serves this member's history, metrics and slow requests, and fetches those of its peers. */
+/** Serves this member's overview, and fetches that of its peers. */
 export class MemberOverview implements OverviewSource {
   readonly #options: MemberOverviewOptions
   readonly #history = new MemberHistory()
@@ -58,6 +66,7 @@ export class MemberOverview implements OverviewSource {
     const { metrics, clock, timers } = options
     this.#options = options
     const sampler = new HistorySampler(metrics, options, clock.monotonicMs())
+    timers.every(CLIENT_SAMPLE_INTERVAL_MS, () => options.clients.sample())
     timers.every(SAMPLE_INTERVAL_MS, () => {
       options.slowRequests.rotate()
       const nowMs = clock.monotonicMs()
@@ -79,6 +88,14 @@ export class MemberOverview implements OverviewSource {
     return this.#options.slowRequests.list()
   }
 
+  clients(limit: number): ClientsResponse {
+    return this.#options.clients.list(limit)
+  }
+
+  settings(): readonly Setting[] {
+    return this.#options.settings()
+  }
+
   async metrics(hasTenants = true): Promise<MetricsResponse> {
     const { metrics, clock } = this.#options
     const text = diagnosticMetrics(await metrics.text(), hasTenants)
@@ -90,17 +107,17 @@ export class MemberOverview implements OverviewSource {
     path: string,
     scope: OverviewScope,
   ): Promise<Uint8Array | 'refused' | undefined> {
-    if (path === `${PEER_PATH}slow-requests`)
-      return scope === 'all'
-        ? SlowRequestsResponse.encode({ requests: this.slowRequests() })
-        : 'refused'
+    if (!path.startsWith(PEER_PATH)) return undefined
+    const part = path.slice(PEER_PATH.length)
+    const encodeForRoot = this.#rootPartEncoder(part)
+    if (encodeForRoot !== undefined) return scope === 'all' ? encodeForRoot() : 'refused'
     if (scope === 'none') return undefined
-    switch (path) {
-      case `${PEER_PATH}history`:
+    switch (part) {
+      case 'history':
         return HistoryResponse.encode(this.history())
-      case `${PEER_PATH}revisions`:
+      case 'revisions':
         return RevisionsResponse.encode({ marks: this.revisions() })
-      case `${PEER_PATH}metrics`:
+      case 'metrics':
         return MetricsResponse.encode(await this.metrics(scope === 'all'))
       default:
         return undefined
@@ -111,6 +128,16 @@ export class MemberOverview implements OverviewSource {
     const found = this.#options.member.membership.members().find((one) => one.id === id)
     if (found === undefined) done('not-a-member')
     else void this.#ask(found.peerUrls, `${PEER_PATH}${part}`).then(done)
+  }
+
+  /** Undefined unless clients need the root role for this part. */
+  #rootPartEncoder(part: string): (() => Uint8Array) | undefined {
+    if (part === 'slow-requests')
+      return () => SlowRequestsResponse.encode({ requests: this.slowRequests() })
+    if (part === 'settings') return () => SettingsResponse.encode({ settings: this.settings() })
+    const [, limit] = CLIENTS_PART.exec(part) ?? []
+    if (limit === undefined) return undefined
+    return () => ClientsResponse.encode(this.clients(Number(limit)))
   }
 
   #revisionNow(): RevisionSample {

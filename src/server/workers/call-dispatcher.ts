@@ -7,6 +7,7 @@ import type { RpcMethod } from '../../ports/rpc.js'
 import type { FrameHeader } from './frame-header.js'
 import { type CallerIdentity, HAS_DEADLINE, sharedClockOffsetMs, TO_MAIN } from './frame-kinds.js'
 import type { FrameLink } from './frame-link.js'
+import type { ThreadConnections } from './thread-connections.js'
 import { WorkerCall, type WorkerCallHost } from './worker-call.js'
 import { WorkerCaller } from './worker-caller.js'
 
@@ -23,6 +24,7 @@ export class CallDispatcher implements WorkerCallHost {
   readonly memory: CallMemory | undefined
   readonly onError: (error: unknown) => void
   readonly #methods: readonly RpcMethod[]
+  readonly #connections: ThreadConnections | undefined
   readonly #callers: (WorkerCaller | undefined)[] = []
   readonly #calls: (WorkerCall | undefined)[] = []
   readonly #clockOffsetMs = sharedClockOffsetMs()
@@ -33,12 +35,15 @@ export class CallDispatcher implements WorkerCallHost {
       /** In the same order as on the worker, because frames identify a method by its index. */
       methods: readonly RpcMethod[]
       memory?: CallMemory | undefined
+      /** Default: the calls are not counted for their clients. */
+      connections?: ThreadConnections
       onError: (error: unknown) => void
     }>,
   ) {
     this.link = options.link
     this.memory = options.memory
     this.#methods = options.methods
+    this.#connections = options.connections
     this.onError = options.onError
   }
 
@@ -71,7 +76,8 @@ export class CallDispatcher implements WorkerCallHost {
         return true
       case TO_MAIN.CALLER: {
         const json = Buffer.from(bytes.buffer, bytes.byteOffset + start, end - start).toString()
-        this.#callers[id] = new WorkerCaller(JSON.parse(json) as CallerIdentity)
+        const caller = JSON.parse(json) as CallerIdentity
+        this.#callers[id] = new WorkerCaller(caller, this.#connections?.get(caller.connection))
         return true
       }
       case TO_MAIN.RELEASE_CALLER:

@@ -3,6 +3,7 @@ import type { Http2Call } from '../../net/grpc/http2-call.js'
 import type { RequestHeaders } from '../../net/grpc/request-headers.js'
 import { type CallerIdentity, TO_MAIN } from './frame-kinds.js'
 import type { FrameLink } from './frame-link.js'
+import { connectionIdOf } from './thread-connections.js'
 
 /** Caller ids per connection. At this limit all are released, and assigned again on demand. */
 const CALLERS_MAX = 64
@@ -82,7 +83,8 @@ export class CallerIds {
   }
 }
 
-function serializeIdentity({ headers, remoteAddress, peerCertificate }: Http2Call): string {
+function serializeIdentity(call: Http2Call): string {
+  const { headers, remoteAddress, peerCertificate } = call
   const fields: string[] = []
   for (let at = 0; at < headers.fields.length; at += 2) {
     const name = headers.fields[at] ?? ''
@@ -92,6 +94,7 @@ function serializeIdentity({ headers, remoteAddress, peerCertificate }: Http2Cal
     fields,
     address: remoteAddress,
     commonName: peerCertificate?.commonName,
+    connection: connectionIdOf(call.connection.socket),
   }
   return JSON.stringify(identity)
 }

@@ -1,5 +1,6 @@
 import type { Socket } from 'node:net'
 import { MessageChannel, type Worker } from 'node:worker_threads'
+import type { ClientTable } from '../../net/clients/client-table.js'
 import type { CallMemory } from '../../net/grpc/call-memory.js'
 import { startWorker } from '../../platform/start-worker.js'
 import type { RpcMethod } from '../../ports/rpc.js'
@@ -9,6 +10,7 @@ import { TO_MAIN, TO_WORKER } from './frame-kinds.js'
 import { FrameLink } from './frame-link.js'
 import { RingReader, RingWriter, ringMemory } from './ring-buffer.js'
 import type { SharedCallMetricsOptions } from './shared-call-metrics.js'
+import { ThreadConnections } from './thread-connections.js'
 import {
   type FromThread,
   portWakeup,
@@ -37,6 +39,8 @@ export interface ThreadService {
   readonly limit: ConnectionCounter | undefined
   /** Its budget must allow threads. Default: no memory budget. */
   readonly memory?: CallMemory | undefined
+  /** Default: the clients of the threads are not listed. */
+  readonly clients?: ClientTable | undefined
   readonly onTunnel: (end: TunnelEnd, info: TunnelInfo) => void
   readonly onReport: (message: FromThread) => void
   readonly onSlow: (path: string, tookMs: number, remoteAddress: string) => void
@@ -76,6 +80,7 @@ export class ClientThreadHandle {
   #link: FrameLink | undefined
   #dispatcher: CallDispatcher | undefined
   #tunnels: Tunnels | undefined
+  #clients: ThreadConnections | undefined
   #state: 'starting' | 'serving' | 'ended' = 'starting'
   #takenCount = 0
   /** Connections that the thread has, or that are in transit to it. */
@@ -146,6 +151,7 @@ export class ClientThreadHandle {
       wakeup: portWakeup(this.#wakeup.port1),
       onFrame: (header, bytes, start, end) => {
         if (dispatcher.onFrame(header, bytes, start, end)) return
+        if (connections.onFrame(header, bytes, start, end)) return
         if (header.kind === TO_MAIN.CLOSED) this.#onClosed()
         else if (header.kind === TO_MAIN.LOST) this.#onLost('no free file descriptor')
         else if (header.kind === TO_MAIN.SLOW) {
@@ -154,8 +160,13 @@ export class ClientThreadHandle {
         } else tunnels.onFrame(header, bytes, start, end)
       },
     })
-    const dispatcher = new CallDispatcher({ link, methods, memory, onError })
-    const tunnels = new Tunnels(link, onTunnel)
+    const connections = new ThreadConnections(service.clients)
+    const dispatcher = new CallDispatcher({ link, methods, memory, connections, onError })
+    const tunnels = new Tunnels(link, (end, info) => {
+      connections.get(info.connection)?.addHttpSocket(end)
+      onTunnel(end, info)
+    })
+    this.#clients = connections
     this.#link = link
     this.#dispatcher = dispatcher
     this.#tunnels = tunnels
@@ -231,6 +242,7 @@ export class ClientThreadHandle {
     this.#wakeup.port1.close()
     this.#dispatcher?.cancelAll()
     this.#tunnels?.destroyAll()
+    this.#clients?.closeAll()
     this.#onShutdownStep?.(false)
     this.#settle()
   }

@@ -29,6 +29,9 @@ export const TO_MAIN = {
   SLOW: 11,
   /** The descriptor of connection `id` did not reach the thread. Sent instead of `CLOSED`. */
   LOST: 12,
+  /** A connection is established, and gets an `id`. The payload is a `ConnectionOrigin` as JSON. */
+  CONNECTED: 13,
+  DISCONNECTED: 14,
 } as const
 
 /** Frames from the main thread to a worker thread. */
@@ -77,6 +80,8 @@ export interface CallerIdentity {
   readonly address: string
   /** Of a verified certificate. */
   readonly commonName: string | undefined
+  /** The `id` of `CONNECTED`. */
+  readonly connection: number | undefined
 }
 
 /** The offset from this thread's `performance.now()` to a clock that all threads share. */

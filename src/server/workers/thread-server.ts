@@ -27,6 +27,7 @@ import { PROTOCOL, TO_MAIN, TO_WORKER } from './frame-kinds.js'
 import type { FrameLink } from './frame-link.js'
 import { SharedCallMetrics } from './shared-call-metrics.js'
 import { type Handoff, SocketHandoffs } from './socket-handoffs.js'
+import { connectionIdOf, reportConnection } from './thread-connections.js'
 import { type FromThread, SHUTDOWN_STEP, type ThreadSettings } from './thread-messages.js'
 import { Tunnels } from './tunnels.js'
 
@@ -129,10 +130,11 @@ export class ThreadServer {
   }
 
   #serveGrpc(socket: Socket, initialBytes: Uint8Array): void {
+    reportConnection(this.#link, socket)
     const isEncrypted = (socket as SocketOrigin).encrypted === true
     const exchanges =
       isEncrypted && this.#settings.hasPages
-        ? new Http1Bridge({ origin: socket, serve: (duplex) => this.#tunnel(duplex, true) })
+        ? new Http1Bridge({ origin: socket, serve: (duplex) => this.#tunnel(duplex, socket) })
         : undefined
     this.#grpc.handleConnection(socket, initialBytes, exchanges?.begin)
     // Registered last, so that the connection's calls are reported as cancelled first.
@@ -140,7 +142,10 @@ export class ThreadServer {
   }
 
   #createHandshakes(identity: TlsIdentity): HandshakeQueue {
-    const http1 = (socket: Socket): void => this.#tunnel(socket, false)
+    const http1 = (socket: Socket): void => {
+      reportConnection(this.#link, socket)
+      this.#tunnel(socket, socket)
+    }
     const http2 = (socket: Socket, initialBytes: Uint8Array): void =>
       this.#serveGrpc(socket, initialBytes)
     const targets: ConnectionTargets = this.#settings.hasPages ? { http1, http2 } : { http2 }
@@ -160,10 +165,17 @@ export class ThreadServer {
     return new HandshakeQueue(server)
   }
 
-  #tunnel(client: Duplex, isExchange: boolean): void {
+  /** `client` is `socket` itself, or carries one of its HTTP/2 requests. */
+  #tunnel(client: Duplex, socket: Socket): void {
+    const isExchange = client !== socket
     const { remoteAddress, remotePort } = client as Socket
     const certificateNames = this.#settings.tls?.clientCertAuth ? verifiedNames(client) : []
-    const origin = { remoteAddress, remotePort, encrypted: true }
+    const origin = {
+      remoteAddress,
+      remotePort,
+      encrypted: true,
+      connection: connectionIdOf(socket),
+    }
     this.#tunnels.open(client, { ...origin, certificateNames, isExchange })
   }
 }

@@ -12,6 +12,8 @@ export interface TunnelInfo extends SocketOrigin {
   readonly certificateNames: readonly string[]
   /** The tunnel carries one HTTP/2 request, converted for Node's HTTP server. */
   readonly isExchange: boolean
+  /** The id under which the client's connection was reported. */
+  readonly connection?: number | undefined
 }
 
 interface TunnelEndOptions {
@@ -35,6 +37,8 @@ export class TunnelEnd extends Duplex {
   readonly remotePort: number | undefined
   readonly encrypted: boolean
   readonly certificateNames: readonly string[]
+  bytesRead = 0
+  bytesWritten = 0
   readonly #options: TunnelEndOptions
   #windowBytes = TUNNEL_WINDOW_BYTES
   /** The callback of a write that is blocked by the window. */
@@ -56,6 +60,7 @@ export class TunnelEnd extends Duplex {
   // Events from the other end.
 
   onData(bytes: Uint8Array): void {
+    this.bytesRead += bytes.length
     this.#uncredited += bytes.length
     if (this.destroyed) return
     if (this.push(Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length))) this._read()
@@ -105,6 +110,7 @@ export class TunnelEnd extends Duplex {
     }
     const { link, id } = this.#options
     link.send(TUNNEL.DATA, id, chunk)
+    this.bytesWritten += chunk.length
     this.#windowBytes -= chunk.length
     if (this.#windowBytes > 0) done()
     else this.#blockedWrite = done

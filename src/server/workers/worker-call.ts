@@ -47,7 +47,7 @@ export class WorkerCall extends ServerCall {
     slot: number,
     deadlineMs: number,
   ) {
-    super(host, method, 0, deadlineMs)
+    super(host, method, 0, deadlineMs, caller.connection)
     this.#caller = caller
     this.#slot = slot
   }
@@ -79,6 +79,7 @@ export class WorkerCall extends ServerCall {
 
   /** The worker may have passed on thousands of requests before it saw their responses pile up. */
   override onRequest(bytes: Uint8Array, start: number, end: number): void {
+    this.meter?.addRequestBytes(end - start)
     super.onRequest(bytes, start, end)
     if (!this.isCongested) return
     if (++this.#congestedRequests <= CONGESTED_REQUESTS_MAX || !this.isOutputExhausted) return
@@ -92,6 +93,7 @@ export class WorkerCall extends ServerCall {
     const isLarge = parts !== undefined && lengthOf(parts) >= POOLED_BYTES_MIN
     if (isLarge) link.attach(parts, BODY_MEMORY.POOLED)
     const writer = link.begin(TO_WORKER.REPLY, 0, this.#slot)
+    const start = writer.position
     if (parts === undefined) {
       try {
         this.method.response.write(response, writer)
@@ -104,6 +106,7 @@ export class WorkerCall extends ServerCall {
       for (const part of parts) writer.raw(bytesOf(part))
       releaseParts(parts)
     }
+    this.meter?.addResponseBytes(isLarge ? lengthOf(parts) : writer.position - start)
     link.end()
     this.#hasReplied = true
   }
@@ -132,7 +135,9 @@ export class WorkerCall extends ServerCall {
 
   /** Returns whether a `SYNC` must follow these parts. At most one is in flight. */
   #countSent(parts: readonly Part[]): boolean {
-    this.#unacknowledgedBytes += lengthOf(parts)
+    const bytes = lengthOf(parts)
+    this.meter?.addResponseBytes(bytes)
+    this.#unacknowledgedBytes += bytes
     if (this.#unacknowledgedBytes <= SYNC_BYTES || this.#syncingBytes > 0) return false
     this.#syncingBytes = this.#unacknowledgedBytes
     return true

@@ -1,3 +1,4 @@
+import type { ClientConnection } from '../../net/clients/client-connection.js'
 import { metadataOf } from '../../net/grpc/request-headers.js'
 import type { PeerCertificate } from '../../ports/rpc.js'
 import type { CallerIdentity } from './frame-kinds.js'
@@ -7,9 +8,11 @@ export class WorkerCaller {
   readonly address: string
   readonly certificate: PeerCertificate | undefined
   readonly fields: readonly string[]
+  readonly connection: ClientConnection | undefined
   readonly #cache = new Map<string, string | undefined>()
 
-  constructor({ fields, address, commonName }: CallerIdentity) {
+  constructor({ fields, address, commonName }: CallerIdentity, connection?: ClientConnection) {
+    this.connection = connection
     this.fields = fields
     this.address = address
     this.certificate = commonName === undefined ? undefined : { commonName }

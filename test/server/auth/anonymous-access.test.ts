@@ -40,7 +40,9 @@ const GRPC: Readonly<Record<string, Readonly<{ denied?: string; open?: string }>
   },
   'v3lockpb.Lock': { denied: 'Lock Unlock' },
   'v3electionpb.Election': { denied: 'Campaign Proclaim Leader Observe Resign' },
-  'overviewpb.Overview': { denied: 'History Metrics Revisions Space SlowRequests' },
+  'overviewpb.Overview': {
+    denied: 'Clients History Metrics Revisions Settings Space SlowRequests',
+  },
   'capturepb.Capture': { denied: 'Calls' },
   'grpc.health.v1.Health': { open: 'Check List Watch' },
   'grpc.reflection.v1.ServerReflection': { open: 'ServerReflectionInfo' },
@@ -105,7 +107,11 @@ const PEER_PORT: readonly Row[] = [
     paths: ['history', 'revisions', 'metrics'].map((part) => `/members/overview/${part}`),
     open: ['GET'],
   },
-  { route: '/members/overview/', paths: ['/members/overview/slow-requests'], open: [] },
+  {
+    route: '/members/overview/',
+    paths: ['slow-requests', 'clients/0', 'settings'].map((part) => `/members/overview/${part}`),
+    open: [],
+  },
 ]
 
 /** The path literals in the sources of a router that has no table of routes. */

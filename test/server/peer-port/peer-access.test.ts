@@ -132,9 +132,9 @@ test('the peer port serves neither gRPC, nor the overview past client mTLS, nor 
   await expect(client.call(METHODS.status, {}, { timeoutMs: 500 })).rejects.toThrow()
   const statusOf = async (path: string, init?: RequestInit): Promise<number> =>
     (await fetch(`${peerUrl}${path}`, init)).status
-  const parts = ['history', 'revisions', 'metrics', 'slow-requests']
+  const parts = ['history', 'revisions', 'metrics', 'slow-requests', 'clients/0', 'settings']
   const statuses = await Promise.all(parts.map((part) => statusOf(`/members/overview/${part}`)))
-  expect(statuses).toEqual([404, 404, 404, 403])
+  expect(statuses).toEqual([404, 404, 404, 403, 403, 403])
   expect(await statusOf('/members')).toBe(200)
   expect(await statusOf('/members', { headers: { 'Sec-Fetch-Site': 'none' } })).toBe(403)
   for (const Origin of [peerUrl, 'null', '']) {
@@ -152,7 +152,7 @@ test('a peer certificate gives access to the whole overview', async () => {
   })
   await enableAuth(rootAt(etcd))
   const options = { ca: ca.cert, cert: own.cert, key: own.key, agent: false }
-  for (const part of ['metrics', 'slow-requests']) {
+  for (const part of ['metrics', 'slow-requests', 'clients/0', 'settings']) {
     const sent = request(`${peerUrl}/members/overview/${part}`, options).end()
     const [response] = (await once(sent, 'response')) as [IncomingMessage]
     expect(response.resume().statusCode).toBe(200)

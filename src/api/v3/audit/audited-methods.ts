@@ -46,6 +46,9 @@ const READS: ReadonlySet<string> = new Set([
   'Overview/Revisions',
   'Overview/Space',
   'Overview/SlowRequests',
+  'Overview/Metrics',
+  'Overview/Clients',
+  'Overview/Settings',
 ])
 /** The error messages of authentication and authorization failures. */
 const DENIALS =

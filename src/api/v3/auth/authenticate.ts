@@ -91,6 +91,7 @@ function authenticate(
         const { token: simple } = outcome.response as { readonly token: string }
         const issued = tokens.issue({ username: name, authRevision: current }, simple)
         const header = member.header(outcome.revision)
+        call.meter?.identify(name, false)
         if (issued.kind === 'token') call.reply({ header, token: issued.token })
         else call.fail(issued.failure)
       } else if (attemptsLeft > 1) authenticate(context, credentials, call, attemptsLeft - 1)

@@ -31,9 +31,11 @@ const PACKAGE = '/etcdserverpb.'
 /** Methods that etcd does not have. */
 const EXTENSIONS: Readonly<Record<string, GuardedRequest>> = {
   '/capturepb.Capture/Calls': ANY_ADMIN,
+  '/overviewpb.Overview/Clients': ANY_ADMIN,
   '/overviewpb.Overview/History': ANY_USER,
   '/overviewpb.Overview/Metrics': ANY_USER,
   '/overviewpb.Overview/Revisions': ANY_USER,
+  '/overviewpb.Overview/Settings': ANY_ADMIN,
   '/overviewpb.Overview/SlowRequests': ANY_ADMIN,
 }
 

@@ -46,6 +46,7 @@ export function leaseMethods(context: ServiceContext): RpcMethod[] {
       '/etcdserverpb.Lease/LeaseKeepAlive',
       { request: rpc.LeaseKeepAliveRequest, response: rpc.LeaseKeepAliveResponse },
       (call) => {
+        call.meter?.addStream('keep-alive')
         const stream = new KeepAliveStream(context, call)
         return context.movableStreams?.addKeepAlive(call, stream) ?? stream
       },

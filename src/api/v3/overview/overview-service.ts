@@ -1,6 +1,8 @@
 import type { MemberId } from '../../../base/ids.js'
 import type { RpcMethod, UnaryCall } from '../../../ports/rpc.js'
 import {
+  ClientsRequest,
+  ClientsResponse,
   HistoryRequest,
   HistoryResponse,
   MetricsRequest,
@@ -8,6 +10,9 @@ import {
   type RevisionMark,
   RevisionsRequest,
   RevisionsResponse,
+  type Setting,
+  SettingsRequest,
+  SettingsResponse,
   type SlowRequest,
   SlowRequestsRequest,
   SlowRequestsResponse,
@@ -26,7 +31,13 @@ const REASONS = {
 /** A peer's encoded response, or the reason why there is none. */
 export type PeerOverview = Uint8Array | keyof typeof REASONS | 'not-a-member'
 /** The data that members can fetch from each other. */
-export type OverviewPart = 'history' | 'revisions' | 'slow-requests' | 'metrics'
+export type OverviewPart =
+  | 'history'
+  | 'revisions'
+  | 'slow-requests'
+  | 'metrics'
+  | 'settings'
+  | `clients/${number}`
 
 /** This member's own data, and access to that of its peers. */
 export interface OverviewSource {
@@ -34,6 +45,9 @@ export interface OverviewSource {
   revisions(): readonly RevisionMark[]
   slowRequests(): readonly SlowRequest[]
   metrics(): Promise<MetricsResponse>
+  /** `limit` 0 selects the maximum. */
+  clients(limit: number): ClientsResponse
+  settings(): readonly Setting[]
   /** Always calls `done`, within seconds. */
   ask(member: MemberId, part: OverviewPart, done: (response: PeerOverview) => void): void
 }
@@ -92,6 +106,26 @@ export function overviewMethods(
             (error: unknown) => call.fail(failureOfThrown(error)),
           )
         }
+      },
+      'allowed-on-learner',
+    ),
+    unary(
+      context,
+      '/overviewpb.Overview/Clients',
+      { request: ClientsRequest, response: ClientsResponse },
+      ({ memberId, limit }, call) => {
+        if (isOwn(memberId)) call.reply(source.clients(limit))
+        else source.ask(memberId, `clients/${limit}`, relay(call, ClientsResponse))
+      },
+      'allowed-on-learner',
+    ),
+    unary(
+      context,
+      '/overviewpb.Overview/Settings',
+      { request: SettingsRequest, response: SettingsResponse },
+      ({ memberId }, call) => {
+        if (isOwn(memberId)) call.reply({ settings: source.settings() })
+        else source.ask(memberId, 'settings', relay(call, SettingsResponse))
       },
       'allowed-on-learner',
     ),

@@ -39,6 +39,8 @@ interface FastPathOptions {
   readonly budget?: MemoryBudget
   /** Tracks the requests in flight. Default: nothing waits for them. */
   readonly openAnswers?: OpenResponses
+  /** Told of each request before it is served. `method` is undefined for a call of the gateway. */
+  readonly onRequest?: (socket: Duplex, userAgent: string, method: string | undefined) => void
   /** Hands a connection to Node's HTTP server, with the bytes that are not processed. */
   readonly fallback: (socket: Duplex, rest: Buffer | undefined) => void
 }
@@ -54,6 +56,7 @@ class FastPath {
   readonly keys: PrefixRoute | undefined
   readonly calls: PostRoutes | undefined
   readonly fallback: (socket: Duplex, rest: Buffer | undefined) => void
+  readonly onRequest: FastPathOptions['onRequest']
   readonly budget: MemoryBudget
   readonly openAnswers: OpenResponses
   readonly parser: SimpleRequestParser
@@ -65,7 +68,8 @@ class FastPath {
     for (const connection of unflushed) connection.flushOutput()
   }
 
-  constructor({ keys, calls, access, budget, openAnswers, fallback }: FastPathOptions) {
+  constructor({ keys, calls, access, budget, openAnswers, fallback, onRequest }: FastPathOptions) {
+    this.onRequest = onRequest
     this.openAnswers = openAnswers ?? new OpenResponses()
     this.budget = budget ?? new MemoryBudget()
     this.keys = keys
@@ -220,7 +224,7 @@ class FastPathConnection implements Reply, ChunkWriter {
   }
 
   #next(bytes: Buffer): void {
-    const { calls, keys, parser } = this.#fastPath
+    const { calls, keys, parser, onRequest } = this.#fastPath
     const request = parser.parse(bytes)
     if (request === undefined) {
       this.#handOver()
@@ -235,6 +239,7 @@ class FastPathConnection implements Reply, ChunkWriter {
     this.#authorization = request.authorization
     if (request.isLast) this.#closedBy = 'request'
     const { method, target, baseHeaders, form, call } = request
+    onRequest?.(this.#socket, parser.userAgent, call === undefined ? method : undefined)
     if (call === undefined) keys?.respond({ method, target, reply: this, baseHeaders, form })
     else calls?.respond(call.path, call.body, this, baseHeaders)
   }

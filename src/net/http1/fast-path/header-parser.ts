@@ -14,6 +14,8 @@ export interface SimpleHeaders {
   readonly formKind: FormKind
   /** Empty if absent. */
   readonly authorization: string
+  /** Empty if absent. */
+  readonly userAgent: string
   /** Whether there is a `Grpc-*` header. */
   readonly hasGrpc: boolean
   /** Whether there is a `Connection: close` header. */
@@ -80,6 +82,7 @@ export function parseSimpleHeaders(block: string): SimpleHeaders | undefined {
     host,
     formKind: formKind(found.get('content-type')),
     authorization: found.get('authorization') ?? '',
+    userAgent: found.get('user-agent') ?? '',
     hasGrpc,
     isLast,
     contentLength: Number(length),

@@ -118,6 +118,11 @@ export class SimpleRequestParser {
     }
   }
 
+  /** The `User-Agent` of the request that `parse` has just returned; empty if it has none. */
+  get userAgent(): string {
+    return this.#fields?.userAgent ?? ''
+  }
+
   /** Clients repeat the same headers, so the last result is cached. */
   #fieldsOf(block: string): SimpleHeaders | undefined {
     if (block !== this.#block) {
