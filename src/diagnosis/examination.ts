@@ -28,6 +28,8 @@ export interface Observation {
   /** Undefined if the endpoint serves no metrics. */
   readonly metrics: MemberMetrics | undefined
   readonly flags: ShownFlags
+  /** Its security and backup settings by flag name. The console never sets them. */
+  readonly settings?: ReadonlyMap<string, string> | undefined
   /** How far its clock is ahead of the local one, accurate to a second. Undefined if unknown. */
   readonly clockAheadMs: number | undefined
   /** When its server certificate expires. */

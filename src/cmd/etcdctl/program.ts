@@ -6,6 +6,7 @@ import { roleCommand } from './commands/auth/role.js'
 import { userCommand } from './commands/auth/user.js'
 import { captureCommand, replayCommand } from './commands/capture/command.js'
 import { checkCommand } from './commands/check/command.js'
+import { clientsCommand } from './commands/clients/command.js'
 import { downgradeCommand } from './commands/cluster/downgrade.js'
 import { endpointCommand } from './commands/cluster/endpoint.js'
 import { memberCommand } from './commands/cluster/member.js'
@@ -50,7 +51,7 @@ const groups = {
   'Concurrency commands': ['elect', 'lock'],
   'Authentication commands': ['auth', 'role', 'user'],
   'Utility commands': ['check', 'completion', 'help', 'make-mirror', 'options', 'version'],
-  [OWN_COMMANDS]: ['capture', 'context', 'doctor', 'replay', 'shell', 'tenant', 'top'],
+  [OWN_COMMANDS]: ['capture', 'clients', 'context', 'doctor', 'replay', 'shell', 'tenant', 'top'],
 }
 
 /** The command tree of `etcdctl`. Suggestions for a mistyped command follow this order. */
@@ -89,6 +90,7 @@ export const etcdctl: Command<Run> = withHelp({
     optionsCommand,
     tenantCommand,
     topCommand,
+    clientsCommand,
     captureCommand,
     replayCommand,
     doctorCommand,

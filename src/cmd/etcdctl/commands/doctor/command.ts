@@ -14,6 +14,7 @@ export const doctorCommand: Command<Run> = {
     'Suggested commands include the endpoints and TLS flags. Checks that could not run are ' +
     'listed last.\n' +
     'To compare their data, the voters hash their backends, which needs the root role.\n' +
+    'So does the comparison of the security and backup settings of the members.\n' +
     'One reachable voting member is enough, even without a quorum.\n' +
     'The exit code is 6 if there is a BROKEN or DANGER finding, and 0 otherwise.\n',
   run: async (session) => {

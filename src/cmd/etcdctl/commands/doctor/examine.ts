@@ -35,6 +35,7 @@ import { clientCertificateEnd, serverCertificateEnds } from './certificates.js'
 import { compareData } from './compare-data.js'
 import { areSeparate, type ClusterView, otherClustersOf } from './other-clusters.js'
 import { type Survey, surveyPrefixes } from './prefix-survey.js'
+import { withSettings } from './read-settings.js'
 
 /** A member that does not respond within this time counts as unreachable. */
 const TIMEOUT_MS_MAX = 5000
@@ -114,9 +115,12 @@ class Examiner {
     const survey = isSpaceShort(observations) ? await this.#survey(observations) : undefined
     // Each member gets its own login: etcd 3.4 and 3.5 reject each other's tokens.
     const connect = (url: string): EtcdClient => this.#connect({ ...settings, endpoints: [url] })
-    const { dataDifference, unseen } = await compareData(observations, connect, this.#timeoutMs)
+    const [{ dataDifference, unseen }, compared] = await Promise.all([
+      compareData(observations, connect, this.#timeoutMs),
+      withSettings(this.#session, observations, this.#timeoutMs),
+    ])
     return {
-      observations,
+      observations: compared.observations,
       dataDifference,
       alarms: alarmsOf(observations),
       prefixes: survey?.prefixes ?? [],
@@ -124,7 +128,7 @@ class Examiner {
       otherClusters: otherClustersOf(reference, [...this.#views.values()]),
       clientCertificateEndMs: clientCertificateEnd(tls),
       connection: await connectionOf(this.#session),
-      unseen: [...this.#unseen, ...unseen],
+      unseen: [...this.#unseen, ...unseen, ...compared.unseen],
       nowMs: Date.now(),
     }
   }

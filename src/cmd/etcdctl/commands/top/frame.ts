@@ -1,6 +1,9 @@
 /** Renders one frame of `top` as text. */
 import { visibleText } from '../../../../base/format/visible-text.js'
 import type { Member } from '../../../../wire/rpc.js'
+import { alignedLines } from '../../output/aligned-lines.js'
+import type { ClientLists } from '../clients/client-lists.js'
+import { clientLines } from './busiest-clients.js'
 import type { HotPrefixes } from './hot-prefixes.js'
 import { callLatencies, roleOf, rowOf, TOP_COLUMNS } from './rows.js'
 import type { Sample } from './sample.js'
@@ -8,6 +11,8 @@ import type { Sample } from './sample.js'
 export interface Poll {
   readonly samples: readonly Sample[]
   readonly hot: HotPrefixes | undefined
+  /** The busiest clients, or why they are not known. Undefined if they were not requested. */
+  readonly clients?: ClientLists | string | undefined
   /** The last member list that could be read; empty if there was none. */
   readonly members: readonly Member[]
   /** Whether `--cluster` was given. */
@@ -15,12 +20,6 @@ export interface Poll {
 }
 
 const PREFIXES_MAX = 10
-
-const lineOf = (cells: readonly string[], widths: readonly number[]): string =>
-  cells
-    .map((cell, at) => cell.padEnd(widths[at] ?? 0))
-    .join('  ')
-    .trimEnd()
 
 const shownKey = (key: string): string => (key === '' ? '(no prefix)' : key)
 
@@ -80,14 +79,10 @@ function hintLines({ samples, members, isCluster }: Poll): readonly string[] {
 
 /** The lines of a frame. The second is the table header. Keys and names are escaped. */
 export function frameLines(now: Poll, before: Poll | undefined): readonly string[] {
-  const rows = rowsOf(now, before).map((cells) => cells.map(visibleText))
-  const titles = TOP_COLUMNS.map((title) => title.toUpperCase())
-  const widths = titles.map((title, at) =>
-    Math.max(title.length, ...rows.map((row) => row[at]?.length ?? 0)),
-  )
   return [
     headLine(now),
-    ...[titles, ...rows].map((cells) => lineOf(cells, widths)),
+    ...alignedLines(TOP_COLUMNS, rowsOf(now, before)),
+    ...clientLines(now.clients),
     ...hotLines(now.hot),
     ...hintLines(now),
   ].map(visibleText)

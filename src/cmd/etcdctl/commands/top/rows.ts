@@ -2,6 +2,7 @@
 import { humanSize } from '../../../../base/format/human-size.js'
 import { startupStateText } from '../../../../base/health-state.js'
 import { idToHex } from '../../../../base/ids.js'
+import { rateText } from '../../../../diagnosis/client-groups.js'
 import { type Histogram, quantileBetween } from '../../../../diagnosis/histogram.js'
 import type { MemberMetrics } from '../../../../diagnosis/member-metrics.js'
 import type { Member } from '../../../../wire/rpc.js'
@@ -37,9 +38,6 @@ function spanText(ms: number): string {
   if (ms >= 1000) return `${(ms / 1000).toPrecision(3)} s`
   return `${ms < 0.001 ? '0' : ms.toPrecision(3)} ms`
 }
-
-const rateText = (rate: number): string =>
-  rate >= 100 || rate === 0 ? String(Math.round(rate)) : rate.toPrecision(2)
 
 /** Streaming calls are excluded: their duration depends on the client, not on the member. */
 export const callLatencies = (metrics: MemberMetrics | undefined): Histogram | undefined =>

@@ -2,10 +2,13 @@
 
 import { badArguments, CommandFailure, EXIT } from '../../../../cli/command-failure.js'
 import { METHODS } from '../../../../client/methods.js'
+import { BUSIEST_CLIENTS_LIMIT } from '../../../../diagnosis/client-groups.js'
 import { sleep } from '../../../../platform/timers.js'
 import type { Member } from '../../../../wire/rpc.js'
+import { reasonOf } from '../../session/each-endpoint.js'
 import type { Session } from '../../session/session.js'
 import { aborted, untilSignal } from '../../session/signals.js'
+import { ClientLister } from '../clients/client-lists.js'
 import { frameLines, type Poll, rowsOf } from './frame.js'
 import { FullScreen } from './full-screen.js'
 import { type HotPrefixes, hotPrefixes } from './hot-prefixes.js'
@@ -38,11 +41,18 @@ async function* polls(
     samplers.set(endpoint, sampler)
     return (await sampler)(timeoutMs)
   }
+  // The lister makes two attempts, and must not take longer than a sample.
+  const listing = { limit: BUSIEST_CLIENTS_LIMIT, timeoutMs: timeoutMs / 2 }
+  const lister = new ClientLister(session, client, listing)
   const poll = async (hot?: HotPrefixes): Promise<Poll> => {
     const urls = isCluster ? members.flatMap(({ clientURLs }) => clientURLs) : []
     const endpoints = urls.length > 0 ? urls : settings.endpoints
-    const [samples] = await Promise.all([Promise.all(endpoints.map(sample)), listMembers()])
-    return { samples, hot, members, isCluster }
+    const [samples, clients] = await Promise.all([
+      Promise.all(endpoints.map(sample)),
+      members.length > 0 ? lister.list(members).catch(reasonOf) : undefined,
+      listMembers(),
+    ])
+    return { samples, hot, clients, members, isCluster }
   }
   if (isCluster) await listMembers()
   yield await poll()

@@ -1,0 +1,27 @@
+import type { Command } from '../../../../cli/command.js'
+import { badArguments } from '../../../../cli/command-failure.js'
+import { durationFlag, textFlag } from '../../../../cli/flag.js'
+import type { Run } from '../../session/session.js'
+
+export const clientsCommand: Command<Run> = {
+  use: 'clients',
+  isExtension: true,
+  short: 'Lists the clients of all members by user and host, the busiest first',
+  long:
+    'Shows the rates, watches, keep-alive streams, address, library and certificate of each\n' +
+    'client that is connected, or was recently. Needs the root role.\n' +
+    'The exit code is 1 if a member cannot be listed, or does not remember as far back as\n' +
+    'a given --since.\n',
+  flags: [
+    textFlag('issued-by', 'list only clients with a certificate under a CA in this PEM file', ''),
+    durationFlag(
+      'since',
+      'also list clients that disconnected within this time; unlimited with --issued-by',
+      '1m0s',
+    ),
+  ],
+  run: async (session) => {
+    if (session.args.length > 0) throw badArguments('clients command does not accept any arguments')
+    await (await import('./clients.js')).runClients(session)
+  },
+}
