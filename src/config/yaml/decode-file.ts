@@ -1,10 +1,10 @@
+import { TextDecoder } from 'node:util'
 import { type Parsed, refused, value } from '../../cli/go-value.js'
 import { decodeText, encodingOf } from '../../platform/fs/text-file.js'
 
-function utf16(bytes: Buffer, isBigEndian: boolean): string {
-  const whole = Buffer.from(bytes.subarray(0, bytes.length - (bytes.length % 2)))
-  return (isBigEndian ? whole.swap16() : whole).toString('utf16le')
-}
+/** `stream` ignores an odd last byte, such as a line feed that another editor has added. */
+const utf16 = (bytes: Buffer, encoding: 'utf-16le' | 'utf-16be'): Parsed<string> =>
+  value(new TextDecoder(encoding).decode(bytes, { stream: true }))
 
 /** The line number and value of the first invalid UTF-8 byte. */
 function firstInvalidByte(bytes: Buffer): { line: number; byte: string } {
@@ -28,8 +28,8 @@ export function decodeConfigText(file: string | Uint8Array): Parsed<string> {
   const [first, second] = bytes
   if (encodingOf(bytes) !== 'utf-8') return value(decodeText(bytes))
   // Without a byte order mark, the zero byte of the first character shows the byte order.
-  if (second === 0 && first !== 0 && first !== undefined) return value(utf16(bytes, false))
-  if (first === 0 && second !== 0 && second !== undefined) return value(utf16(bytes, true))
+  if (second === 0 && first !== 0 && first !== undefined) return utf16(bytes, 'utf-16le')
+  if (first === 0 && second !== 0 && second !== undefined) return utf16(bytes, 'utf-16be')
   try {
     return value(new TextDecoder('utf-8', { fatal: true }).decode(bytes))
   } catch {
