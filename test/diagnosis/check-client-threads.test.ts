@@ -41,3 +41,15 @@ test.each([
 ])('a member that %s gets no advice', async (_title, state) => {
   expect(await findingsOf(state)).toEqual([])
 })
+
+test.each([
+  [0.84, 0],
+  [0.85, 1],
+])('a utilization of %d gets %d findings', (utilization, count) => {
+  const metrics = new MemberMetrics(
+    `etcd_server_main_thread_utilization ${utilization}\n` +
+      'etcd_server_client_threads 0\netcd_server_client_threads_automatic 2\n',
+  )
+  const observations = [{ name: 'm1', metrics }] as never
+  expect(checkClientThreads(optionsWith<Examination>({ observations }))).toHaveLength(count)
+})
