@@ -1,6 +1,6 @@
 import { leaseId } from '../../src/base/ids.js'
 import { SERVER_VERSION } from '../../src/base/version.js'
-import { type RenewBatchOptions, renewBatch } from '../../src/member/lease/renew-batch.js'
+import { type LeaseBatchOptions, serveLeaseBatch } from '../../src/member/lease/lease-batch.js'
 import type { Member } from '../../src/member/member.js'
 import type { LeaderCalls } from '../../src/member/ports.js'
 import type { SimulatedNode } from './node.js'
@@ -85,12 +85,12 @@ export function simulatedLeaderCalls(
       call<Parameters<typeof done>[0]>(
         urls,
         (member, answer) => {
-          const options: RenewBatchOptions = {
+          const options: LeaseBatchOptions = {
             renew: (id, renewed) => member.renewLease(id, renewed),
             later: (delayMs, work) =>
               (network.hostAt(urls) as SimulatedNode | undefined)?.defer(delayMs * 1000, work),
           }
-          if (member.isLeader) renewBatch(options, ids.map(leaseId), answer)
+          if (member.isLeader) serveLeaseBatch(options, ids.map(leaseId), answer)
           else answer(ids.map(() => late))
         },
         (value) => done(value ?? ids.map(() => late)),

@@ -9,7 +9,7 @@ import { encodeMembers, isStarted } from '../../core/membership/cluster-member.j
 import { encodeSilenceReport } from '../../core/membership/dead-members.js'
 import { claimedVersion, hasReachedTarget } from '../../core/membership/downgrade.js'
 import type { MembershipOutcome } from '../../member/cluster/membership-service.js'
-import { type RenewBatchOptions, renewBatch } from '../../member/lease/renew-batch.js'
+import { type LeaseBatchOptions, serveLeaseBatch } from '../../member/lease/lease-batch.js'
 import type { Member } from '../../member/member.js'
 import {
   contentLengthHeader,
@@ -280,12 +280,12 @@ export class PeerRoutes {
     const ids = LeaseBatchRequest.decode(body).leases.map(({ ID }) => leaseId(ID))
     if (!this.#member.isLeader) return text(500, errors.NOT_PRIMARY_LESSOR.message)
     if (!(await this.#hasApplied())) return NOT_CAUGHT_UP
-    const options: RenewBatchOptions = {
+    const options: LeaseBatchOptions = {
       renew: (id, done) => this.#member.renewLease(id, done),
       later: (delayMs, work) => setTimeout(work, delayMs),
     }
     return new Promise((resolve) => {
-      renewBatch(options, ids, (results) => {
+      serveLeaseBatch(options, ids, (results) => {
         const leases = results.flatMap((result, at) => {
           if (result === undefined) return []
           const TTL = result.kind === 'renewed' ? result.ttlSeconds : 0

@@ -2,6 +2,7 @@
 // Method: a forwarder whose calls complete when the test says so.
 import { expect, test } from 'vitest'
 import { leaseId, memberId, NO_MEMBER } from '../../../src/base/ids.js'
+import { serveLeaseBatch } from '../../../src/member/lease/lease-batch.js'
 import {
   BATCH_CALLS_MAX,
   BATCH_LEASES_MAX,
@@ -9,7 +10,6 @@ import {
   SINGLE_CALLS_MAX,
   UNRESERVED_REQUESTS,
 } from '../../../src/member/lease/lease-forwarder.js'
-import { renewBatch } from '../../../src/member/lease/renew-batch.js'
 import { optionsWith } from '../options-with.js'
 
 const RENEWED = { kind: 'renewed', ttlSeconds: 5 } as const
@@ -155,7 +155,7 @@ test('the leader responds to a batch without waiting for a slow renewal', () => 
   const outcomes = [RENEWED, undefined, NOT_FOUND, TIMEOUT]
   const timers: (() => void)[] = []
   const responses: unknown[] = []
-  renewBatch(
+  serveLeaseBatch(
     {
       renew: (id, done) => {
         const outcome = outcomes[Number(id)]

@@ -6,7 +6,7 @@ import type { LeaseKeeper } from './lease-keeper.js'
 const FIRST_RESULT_MS = 1000
 const OTHER_RESULTS_MS = 20
 
-export interface RenewBatchOptions {
+export interface LeaseBatchOptions {
   readonly renew: LeaseKeeper['renew']
   readonly later: (delayMs: number, work: () => void) => void
 }
@@ -15,8 +15,8 @@ export interface RenewBatchOptions {
  * Renews a follower's batch of leases on the leader. A slow renewal, such as one that waits for the
  * revoke of its lease, must not delay the others: like a failed one, it gets no result.
  */
-export function renewBatch(
-  { renew, later }: RenewBatchOptions,
+export function serveLeaseBatch(
+  { renew, later }: LeaseBatchOptions,
   ids: readonly LeaseId[],
   done: (results: readonly (KeepAliveResult | undefined)[]) => void,
 ): void {
