@@ -46,6 +46,12 @@ export interface LeaderCalls {
     done: (outcomes: readonly (KeepAliveResult | undefined)[] | 'unsupported') => void,
   ): void
   timeToLive(urls: readonly string[], id: bigint, done: (outcome: TimeToLiveResult) => void): void
+  /** Like `keepAliveBatch`. `unsupported`: the leader runs etcd or an earlier release. */
+  timeToLiveBatch(
+    urls: readonly string[],
+    ids: readonly bigint[],
+    done: (outcomes: readonly (TimeToLiveResult | undefined)[] | 'unsupported') => void,
+  ): void
   promote(
     urls: readonly string[],
     id: MemberId,

@@ -315,6 +315,7 @@ export class MemberGroup {
     return {
       keepAlive: (urls, id, done) => at(urls).renewLease(id as never, done as never),
       keepAliveBatch: (_urls, _ids, done) => done('unsupported'),
+      timeToLiveBatch: (_urls, _ids, done) => done('unsupported'),
       timeToLive: (urls, id, done) => at(urls).leaseTimeToLive(id as never, false, done as never),
       promote: (urls, id, done) => at(urls).members.promote(id, done as never),
       versions: (members, done) => done(members.map(() => '3.7.0')),

@@ -1,8 +1,12 @@
 import { leaseId } from '../../src/base/ids.js'
 import { SERVER_VERSION } from '../../src/base/version.js'
-import { type LeaseBatchOptions, serveLeaseBatch } from '../../src/member/lease/lease-batch.js'
+import {
+  type BatchResult,
+  type LeaseBatchOptions,
+  serveLeaseBatch,
+} from '../../src/member/lease/lease-batch.js'
 import type { Member } from '../../src/member/member.js'
-import type { LeaderCalls } from '../../src/member/ports.js'
+import type { KeepAliveResult, LeaderCalls, TimeToLiveResult } from '../../src/member/ports.js'
 import type { SimulatedNode } from './node.js'
 import type { SimulatedNetwork } from './world/network.js'
 import type { World } from './world/world.js'
@@ -67,6 +71,28 @@ export function simulatedLeaderCalls(
   const late = { kind: 'failed', code: 'TIMEOUT' } as const
   const leaseFailure = (code: string) =>
     code === 'LEASE_NOT_FOUND' ? ({ kind: 'failed', code } as const) : late
+  const batchCall =
+    <Result extends { readonly kind: 'renewed' | 'found' }>(
+      serveOf: (member: Member) => LeaseBatchOptions<Result>['serve'],
+    ) =>
+    (
+      urls: readonly string[],
+      ids: readonly bigint[],
+      done: (results: readonly (BatchResult<Result> | typeof late)[]) => void,
+    ): void =>
+      call<Parameters<typeof done>[0]>(
+        urls,
+        (member, answer) => {
+          const options: LeaseBatchOptions<Result> = {
+            serve: serveOf(member),
+            later: (delayMs, work) =>
+              (network.hostAt(urls) as SimulatedNode | undefined)?.defer(delayMs * 1000, work),
+          }
+          if (member.isLeader) serveLeaseBatch(options, ids.map(leaseId), answer)
+          else answer(ids.map(() => late))
+        },
+        (value) => done(value ?? ids.map(() => late)),
+      )
   return {
     keepAlive: (urls, id, done) =>
       call<Parameters<typeof done>[0]>(
@@ -81,20 +107,12 @@ export function simulatedLeaderCalls(
         },
         (value) => done(value ?? late),
       ),
-    keepAliveBatch: (urls, ids, done) =>
-      call<Parameters<typeof done>[0]>(
-        urls,
-        (member, answer) => {
-          const options: LeaseBatchOptions = {
-            renew: (id, renewed) => member.renewLease(id, renewed),
-            later: (delayMs, work) =>
-              (network.hostAt(urls) as SimulatedNode | undefined)?.defer(delayMs * 1000, work),
-          }
-          if (member.isLeader) serveLeaseBatch(options, ids.map(leaseId), answer)
-          else answer(ids.map(() => late))
-        },
-        (value) => done(value ?? ids.map(() => late)),
-      ),
+    keepAliveBatch: batchCall<Extract<KeepAliveResult, { kind: 'renewed' }>>(
+      (member) => (id, done) => member.renewLease(id, done),
+    ),
+    timeToLiveBatch: batchCall<Extract<TimeToLiveResult, { kind: 'found' }>>(
+      (member) => (id, done) => member.leaseTimeToLive(id, false, done),
+    ),
     timeToLive: (urls, id, done) =>
       call<Parameters<typeof done>[0]>(
         urls,

@@ -7,9 +7,12 @@ import type { KeepAliveResult, TimeToLiveResult } from '../ports.js'
 import type { Leadership } from '../raft/leadership.js'
 import { RequestGroups } from './request-groups.js'
 
-/** Renewals per batch. The encoded batch must fit the peer port's body limit of 64 KiB. */
+/** Leases per batch. The encoded batch must fit the peer port's body limit of 64 KiB. */
 export const BATCH_LEASES_MAX = 1000
-/** Calls in flight to the leader, each of which occupies a connection. Further requests queue. */
+/**
+ * Calls in flight to the leader, each of which occupies a connection. Further requests queue.
+ * Renewals and TTL requests each have their own batch calls.
+ */
 export const BATCH_CALLS_MAX = 8
 export const SINGLE_CALLS_MAX = 128
 /**
@@ -36,24 +39,30 @@ interface LeaseRequest {
   readonly done: (outcome: Outcome) => void
 }
 
+/** The batches of one kind of request. */
+class Batches {
+  readonly queue = new RequestGroups<LeaseRequest>()
+  calls = 0
+  /** False once the leader has rejected a batch, as etcd does. */
+  isSupported = true
+}
+
 /** The queues and the calls in flight for one leader. */
 class Route {
   readonly leaderId: MemberId
-  readonly batched = new RequestGroups<LeaseRequest>()
+  readonly batches = { renew: new Batches(), ttl: new Batches() }
   readonly single = new RequestGroups<LeaseRequest>()
   /** Requests whose call has failed. They are queued again at the next tick. */
   readonly retries: LeaseRequest[] = []
-  batchCalls = 0
   singleCalls = 0
-  /** False for etcd, once the first batch has been rejected. */
-  acceptsBatches = true
 
   constructor(leaderId: MemberId) {
     this.leaderId = leaderId
   }
 
   add(request: LeaseRequest): void {
-    const queue = request.kind === 'renew' && this.acceptsBatches ? this.batched : this.single
+    const batches = this.batches[request.kind]
+    const queue = batches.isSupported ? batches.queue : this.single
     queue.add(request)
   }
 }
@@ -143,7 +152,7 @@ export class LeaseForwarder {
   #remove(request: LeaseRequest): boolean {
     if (!this.#pending.delete(request)) return false
     request.budget?.release('requests', REQUEST_BYTES)
-    this.#route.batched.delete(request)
+    this.#route.batches[request.kind].queue.delete(request)
     this.#route.single.delete(request)
     return true
   }
@@ -179,21 +188,27 @@ export class LeaseForwarder {
     const route = this.#route
     const urls = current.state.membership.member(route.leaderId)?.peerUrls
     if (urls === undefined) return
-    while (!route.batched.isEmpty && route.batchCalls < BATCH_CALLS_MAX)
-      this.#sendBatch(route, urls)
+    this.#sendBatches(route, urls, 'renew')
+    this.#sendBatches(route, urls, 'ttl')
     this.#sendSingles(route, urls)
   }
 
-  #sendBatch(route: Route, urls: readonly string[]): void {
-    const groups = route.batched.take(BATCH_LEASES_MAX)
-    const ids = groups.map(([{ id }]) => id)
-    route.batchCalls++
-    this.#options.leaderCalls.keepAliveBatch(urls, ids, (outcomes) => {
-      route.batchCalls--
-      if (outcomes === 'unsupported') route.acceptsBatches = false
-      for (const [at, group] of groups.entries())
-        this.#onOutcome(route, group, outcomes === 'unsupported' ? undefined : outcomes[at])
-    })
+  #sendBatches(route: Route, urls: readonly string[], kind: LeaseRequest['kind']): void {
+    const { leaderCalls } = this.#options
+    const batches = route.batches[kind]
+    while (!batches.queue.isEmpty && batches.calls < BATCH_CALLS_MAX) {
+      const groups = batches.queue.take(BATCH_LEASES_MAX)
+      const ids = groups.map(([{ id }]) => id)
+      const done = (outcomes: readonly (Outcome | undefined)[] | 'unsupported'): void => {
+        batches.calls--
+        if (outcomes === 'unsupported') batches.isSupported = false
+        for (const [at, group] of groups.entries())
+          this.#onOutcome(route, group, outcomes === 'unsupported' ? undefined : outcomes[at])
+      }
+      batches.calls++
+      if (kind === 'renew') leaderCalls.keepAliveBatch(urls, ids, done)
+      else leaderCalls.timeToLiveBatch(urls, ids, done)
+    }
   }
 
   #sendSingles(route: Route, urls: readonly string[]): void {
@@ -210,7 +225,7 @@ export class LeaseForwarder {
     }
   }
 
-  /** A renewal that its batch left without an outcome gets a call of its own. */
+  /** A request that its batch left without an outcome gets a call of its own. */
   #onOutcome(route: Route, group: readonly LeaseRequest[], outcome: Outcome | undefined): void {
     if (route !== this.#route) return
     for (const request of group) {

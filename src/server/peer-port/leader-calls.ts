@@ -1,18 +1,24 @@
 import { DaemonError, type ErrorCode } from '../../base/errors.js'
 import { idToHex, leaseId, type MemberId } from '../../base/ids.js'
 import { BATCH_CALLS_MAX, SINGLE_CALLS_MAX } from '../../member/lease/lease-forwarder.js'
-import type { KeepAliveResult, LeaderCalls } from '../../member/ports.js'
+import type { KeepAliveResult, LeaderCalls, TimeToLiveResult } from '../../member/ports.js'
 import { fetchVersion } from '../../net/peer/calls/cluster-discovery.js'
 import {
+  type BatchEndpoint,
   getSilences,
+  LEASE_BATCH_PATH,
+  LeaseBatchResponse,
   type LeaseCallOptions,
   postLeaseBatch,
   postLeaseKeepAlive,
   postLeaseTimeToLive,
   postPromote,
+  TTL_BATCH_PATH,
+  TtlBatchResponse,
 } from '../../net/peer/calls/leader-calls.js'
 import { type DialOptions, PeerAgent } from '../../net/peer/http/dial.js'
 import type { Log } from '../../ports/log.js'
+import type { LeaseKeepAliveResponse, LeaseTimeToLiveResponse } from '../../wire/rpc.js'
 
 /**
  * Maps an error to one of the codes that the caller handles. Any other error counts as a timeout.
@@ -24,6 +30,9 @@ function codeAmong<Code extends ErrorCode>(
   const { code } = DaemonError.from(error)
   return known.find((one) => one === code) ?? 'TIMEOUT'
 }
+
+const NOT_FOUND = { kind: 'failed', code: 'LEASE_NOT_FOUND' } as const
+const TIMEOUT = { kind: 'failed', code: 'TIMEOUT' } as const
 
 const LEASE_CODES = ['LEASE_NOT_FOUND', 'NO_LEADER'] as const
 const PROMOTE_CODES = [
@@ -40,7 +49,7 @@ const LEASE_IDLE_MS = 60_000
 /** A pool that can keep the connections of all concurrent lease calls open for reuse. */
 export const createLeasePool = (options: DialOptions): PeerAgent =>
   new PeerAgent(options, {
-    maxFreeSockets: BATCH_CALLS_MAX + SINGLE_CALLS_MAX,
+    maxFreeSockets: 2 * BATCH_CALLS_MAX + SINGLE_CALLS_MAX,
     timeout: LEASE_IDLE_MS,
   })
 
@@ -53,6 +62,24 @@ export function createLeaderCalls(
   log: Log,
   knownVersion: (id: MemberId) => string | undefined,
 ): LeaderCalls {
+  const batchCall =
+    <Lease extends { readonly ID: bigint }, Result>(
+      endpoint: BatchEndpoint<Lease>,
+      resultOf: (lease: Lease) => Result,
+    ) =>
+    (
+      urls: readonly string[],
+      ids: readonly bigint[],
+      done: (outcomes: readonly (Result | typeof TIMEOUT | undefined)[] | 'unsupported') => void,
+    ): void => {
+      postLeaseBatch(urls, endpoint, ids.map(leaseId), options()).then(
+        (leases) => {
+          if (leases === 'unsupported') done(leases)
+          else done(ids.map((id) => leases.get(id)).map((lease) => lease && resultOf(lease)))
+        },
+        () => done(ids.map(() => TIMEOUT)),
+      )
+    }
   return {
     keepAlive(urls, id, done) {
       postLeaseKeepAlive(urls, leaseId(id), options()).then(
@@ -60,23 +87,16 @@ export function createLeaderCalls(
         (error: unknown) => done({ kind: 'failed', code: codeAmong(error, LEASE_CODES) }),
       )
     },
-    keepAliveBatch(urls, ids, done) {
-      postLeaseBatch(urls, ids.map(leaseId), options()).then(
-        (ttls) => done(ttls === 'unsupported' ? ttls : ids.map((id) => renewalOf(ttls.get(id)))),
-        () => done(ids.map(() => ({ kind: 'failed', code: 'TIMEOUT' }))),
-      )
-    },
+    keepAliveBatch: batchCall({ path: LEASE_BATCH_PATH, response: LeaseBatchResponse }, renewalOf),
     timeToLive(urls, id, done) {
       postLeaseTimeToLive(urls, { ID: leaseId(id), keys: false }, options()).then(
-        (response) =>
-          done({
-            kind: 'found',
-            ttlSeconds: response.TTL,
-            grantedTtlSeconds: response.grantedTTL,
-          }),
+        (response) => done(foundOf(response)),
         (error: unknown) => done({ kind: 'failed', code: codeAmong(error, LEASE_CODES) }),
       )
     },
+    timeToLiveBatch: batchCall({ path: TTL_BATCH_PATH, response: TtlBatchResponse }, (lease) =>
+      lease.TTL < 0 ? NOT_FOUND : foundOf(lease),
+    ),
     promote(urls, id, done, token) {
       postPromote(urls, id, { ...options(), token }).then(
         () => done({ kind: 'changed' }),
@@ -106,10 +126,12 @@ export function createLeaderCalls(
   }
 }
 
-function renewalOf(ttlSeconds: number | undefined): KeepAliveResult | undefined {
-  if (ttlSeconds === undefined) return undefined
-  if (ttlSeconds === 0) return { kind: 'failed', code: 'LEASE_NOT_FOUND' }
-  return { kind: 'renewed', ttlSeconds }
+function renewalOf({ TTL }: LeaseKeepAliveResponse): KeepAliveResult {
+  return TTL === 0 ? NOT_FOUND : { kind: 'renewed', ttlSeconds: TTL }
+}
+
+function foundOf({ TTL, grantedTTL }: LeaseTimeToLiveResponse): TimeToLiveResult {
+  return { kind: 'found', ttlSeconds: TTL, grantedTtlSeconds: grantedTTL }
 }
 
 /** A member responds with status 503 while it starts, which is no reason for a warning. */

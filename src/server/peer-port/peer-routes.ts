@@ -3,13 +3,12 @@ import { versionJson } from '../../api/ops/ops-routes.js'
 import { type ErrorCode, errors } from '../../base/errors.js'
 import { failureText } from '../../base/failure-text.js'
 import { passFailpoint } from '../../base/fault-injection/failpoints.js'
-import { idToHex, leaseId, memberId } from '../../base/ids.js'
+import { idToHex, type LeaseId, leaseId, memberId } from '../../base/ids.js'
 import { SERVER_VERSION } from '../../base/version.js'
 import { encodeMembers, isStarted } from '../../core/membership/cluster-member.js'
 import { encodeSilenceReport } from '../../core/membership/dead-members.js'
 import { claimedVersion, hasReachedTarget } from '../../core/membership/downgrade.js'
 import type { MembershipOutcome } from '../../member/cluster/membership-service.js'
-import { type LeaseBatchOptions, serveLeaseBatch } from '../../member/lease/lease-batch.js'
 import type { Member } from '../../member/member.js'
 import {
   contentLengthHeader,
@@ -21,11 +20,11 @@ import { BACKEND_USAGE_PATH } from '../../net/peer/calls/backend-usage.js'
 import {
   LEASE_BATCH_PATH,
   LeaseBatchRequest,
-  LeaseBatchResponse,
   LeaseInternalRequest,
   LeaseInternalResponse,
   PROMOTION_DENIED,
   SILENCES_PATH,
+  TTL_BATCH_PATH,
 } from '../../net/peer/calls/leader-calls.js'
 import { FORCED_REMOVALS_HEADER, MEMBER_ID_HEADER } from '../../net/peer/protocol/peer-headers.js'
 import { setTimeout } from '../../platform/timers.js'
@@ -34,6 +33,7 @@ import { timeToLiveWithKeys } from '../../wire/lease-lists.js'
 import { WireError } from '../../wire/reader.js'
 import { LeaseKeepAliveRequest, LeaseKeepAliveResponse, ResponseHeader } from '../../wire/rpc.js'
 import { backendUsageOf } from '../maintenance/nospace-disarmer.js'
+import { readAllTtls, renewAll } from './lease-batches.js'
 
 /** Limit of a request body. The largest, a batch of lease ids, is far smaller. */
 const BODY_BYTES_MAX = 64 * 1024
@@ -167,6 +167,7 @@ export class PeerRoutes {
         return this.#downgrade()
       case '/leases':
       case LEASE_BATCH_PATH:
+      case TTL_BATCH_PATH:
       case '/leases/internal':
       case '/members/hashkv':
         return this.#withBody(request, path)
@@ -211,7 +212,8 @@ export class PeerRoutes {
         if (at === undefined) return UNDECODABLE
         return { ...(await this.#hashKv(at)), hasClusterHeaders: true }
       }
-      if (path === LEASE_BATCH_PATH) return await this.#keepAliveBatch(body)
+      if (path === LEASE_BATCH_PATH) return await this.#batch(body, renewAll)
+      if (path === TTL_BATCH_PATH) return await this.#batch(body, readAllTtls)
       return await (path === '/leases' ? this.#keepAlive(body) : this.#timeToLive(body))
     } catch (error) {
       if (error instanceof WireError) return UNDECODABLE
@@ -276,25 +278,14 @@ export class PeerRoutes {
     })
   }
 
-  async #keepAliveBatch(body: Uint8Array): Promise<RouteResponse> {
+  async #batch(
+    body: Uint8Array,
+    serve: (member: Member, ids: readonly LeaseId[]) => Promise<Uint8Array>,
+  ): Promise<RouteResponse> {
     const ids = LeaseBatchRequest.decode(body).leases.map(({ ID }) => leaseId(ID))
     if (!this.#member.isLeader) return text(500, errors.NOT_PRIMARY_LESSOR.message)
     if (!(await this.#hasApplied())) return NOT_CAUGHT_UP
-    const options: LeaseBatchOptions = {
-      renew: (id, done) => this.#member.renewLease(id, done),
-      later: (delayMs, work) => setTimeout(work, delayMs),
-    }
-    return new Promise((resolve) => {
-      serveLeaseBatch(options, ids, (results) => {
-        const leases = results.flatMap((result, at) => {
-          if (result === undefined) return []
-          const TTL = result.kind === 'renewed' ? result.ttlSeconds : 0
-          return [LeaseKeepAliveResponse.create({ ID: ids[at], TTL })]
-        })
-        const encoded = LeaseBatchResponse.encode({ leases })
-        resolve({ status: 200, type: 'application/protobuf', body: encoded })
-      })
-    })
+    return { status: 200, type: 'application/protobuf', body: await serve(this.#member, ids) }
   }
 
   async #timeToLive(body: Uint8Array): Promise<RouteResponse> {

@@ -93,6 +93,7 @@ const network: PeerNetwork = {
 const leaderCalls: LeaderCalls = {
   keepAlive: (_urls, _id, done) => done({ kind: 'failed', code: 'TIMEOUT' }),
   keepAliveBatch: (_urls, _ids, done) => done('unsupported'),
+  timeToLiveBatch: (_urls, _ids, done) => done('unsupported'),
   timeToLive: (_urls, _request, done) => done({ kind: 'failed', code: 'TIMEOUT' }),
   promote: (_urls, _id, done) => done({ kind: 'failed', code: 'TIMEOUT' }),
   versions: (members, done) => done(members.map(() => undefined)),

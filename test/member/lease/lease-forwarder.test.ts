@@ -39,6 +39,7 @@ function setup() {
       scheduler: { soon: (task) => tasks.push(task) },
       leaderCalls: {
         keepAliveBatch: (urls, ids, done) => record(`${urls} batch ${ids}`, done),
+        timeToLiveBatch: (urls, ids, done) => record(`${urls} ttls ${ids}`, done),
         keepAlive: (urls, id, done) => record(`${urls} renew ${id}`, done),
         timeToLive: (urls, id, done) => record(`${urls} ttl ${id}`, done),
       },
@@ -78,7 +79,7 @@ test('equal requests share a call, but never one that is already in flight', () 
   const { renew, ttl, sent, respond, results } = setup()
   renew(1, 2, 1)
   for (const id of [1, 2, 1]) ttl(id)
-  expect(sent()).toEqual(['m2 batch 1,2', 'm2 ttl 1', 'm2 ttl 2'])
+  expect(sent()).toEqual(['m2 batch 1,2', 'm2 ttls 1,2'])
   renew(1)
   respond([RENEWED, NOT_FOUND])
   expect(results).toEqual(['1 renewed', '1 renewed', '2 LEASE_NOT_FOUND'])
@@ -96,7 +97,7 @@ test('a failed renewal is retried at the next tick, and an undecided one at once
 })
 
 test.each([
-  [false, ['m3 batch 1', 'm3 ttl 2']],
+  [false, ['m3 batch 1', 'm3 ttls 2']],
   [true, ['local renew 1', 'local ttl 2']],
 ])('requests move to the next leader (this member: %s)', (isLeader, expected) => {
   const { forwarder, leadership, renew, ttl, sent, respond, results } = setup()
@@ -123,6 +124,18 @@ test('calls are limited, and a leader without batches gets single renewals', () 
   renew(0)
   respond(RENEWED)
   expect(sent()).toEqual([`m2 renew ${SINGLE_CALLS_MAX + 1}`])
+})
+
+test('a leader that lacks only TTL batches still gets batches of renewals', () => {
+  const { renew, ttl, sent, respond, results } = setup()
+  ttl(1)
+  expect(sent()).toEqual(['m2 ttls 1'])
+  respond('unsupported')
+  ttl(2)
+  renew(3)
+  expect(sent()).toEqual(['m2 batch 3', 'm2 ttl 1', 'm2 ttl 2'])
+  for (const outcome of [[RENEWED], { kind: 'found' }, NOT_FOUND]) respond(outcome)
+  expect(results).toEqual(['3 renewed', '1 found', '2 LEASE_NOT_FOUND'])
 })
 
 test.each([
@@ -157,7 +170,7 @@ test('the leader responds to a batch without waiting for a slow renewal', () => 
   const responses: unknown[] = []
   serveLeaseBatch(
     {
-      renew: (id, done) => {
+      serve: (id, done) => {
         const outcome = outcomes[Number(id)]
         if (outcome !== undefined) done(outcome)
       },

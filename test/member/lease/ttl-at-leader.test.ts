@@ -35,9 +35,9 @@ function setup() {
     reads: { linearize: (done) => questions.push(done) },
     leaderCalls: {
       keepAliveBatch: (urls) => answers.push(`renews at ${urls}`),
-      timeToLive: (urls, _id, done) => {
+      timeToLiveBatch: (urls, _ids, done) => {
         answers.push(`asks ${urls}`)
-        forwarded.push(done)
+        forwarded.push((outcome) => done([outcome]))
       },
     },
     scheduler: { soon: (task) => task() },

@@ -98,7 +98,7 @@ const PEER_PORT: readonly Row[] = [
   ...rows(['GET'], '/version /members /members/silences /members/backend-usage'),
   // Open as in etcd, whose members send no credentials. Only a batch may be empty, as here.
   ...rows([], '/members/hashkv /leases /leases/internal'),
-  ...rows(['POST'], '/leases/batch'),
+  ...rows(['POST'], '/leases/batch /leases/batch/ttl'),
   // Only until the member has joined.
   ...rows([], '/founder'),
   { route: '/members/promote/', paths: ['/members/promote/1'], open: [] },

@@ -1,4 +1,4 @@
-// Goal: a follower and the leader's peer port agree on batches of renewals, and reuse connections.
+// Goal: a follower and the leader's peer port agree on batches of leases, and reuse connections.
 // Method: both ends over loopback, with a mock member.
 import { once } from 'node:events'
 import { createServer } from 'node:http'
@@ -13,6 +13,8 @@ import { optionsWith } from '../../member/options-with.js'
 
 const RENEWED = { kind: 'renewed', ttlSeconds: 5 } as const
 const NOT_FOUND = { kind: 'failed', code: 'LEASE_NOT_FOUND' } as const
+/** An overdue lease exists, although its TTL is 0. */
+const OVERDUE = { kind: 'found', ttlSeconds: 0, grantedTtlSeconds: 5 } as const
 const [MISSING, SLOW] = [1n, 2n]
 
 async function setup(isLeader = true) {
@@ -24,6 +26,9 @@ async function setup(isLeader = true) {
     committedIndex: ZERO_INDEX,
     renewLease: (id, done) => {
       if (id !== SLOW) done(id === MISSING ? NOT_FOUND : RENEWED)
+    },
+    leaseTimeToLive: (id, _withKeys, done) => {
+      if (id !== SLOW) done(id === MISSING ? NOT_FOUND : { ...OVERDUE, keys: [] })
     },
   })
   const routes = new PeerRoutes(optionsWith({ member, forcedRemovals: '' }))
@@ -46,19 +51,23 @@ async function setup(isLeader = true) {
     () => undefined,
   )
   const renew = (ids: bigint[]) => new Promise((done) => calls.keepAliveBatch(urls, ids, done))
-  return { counts, renew }
+  const ttls = (ids: bigint[]) => new Promise((done) => calls.timeToLiveBatch(urls, ids, done))
+  return { counts, renew, ttls }
 }
 
 test('a full batch has a result for each lease but the slow one', async () => {
-  const { renew } = await setup()
+  const { renew, ttls } = await setup()
   const longIds = Array.from({ length: BATCH_LEASES_MAX - 2 }, (_, at) => BigInt(-1 - at))
   const expected = [NOT_FOUND, undefined, ...longIds.map(() => RENEWED)]
   expect(await renew([MISSING, SLOW, ...longIds])).toEqual(expected)
+  const found = [NOT_FOUND, undefined, ...longIds.map(() => OVERDUE)]
+  expect(await ttls([MISSING, SLOW, ...longIds])).toEqual(found)
 })
 
 test('a member that is not the leader rejects a batch instead of forwarding it', async () => {
-  const { renew } = await setup(false)
-  expect(await renew([3n])).toEqual([{ kind: 'failed', code: 'TIMEOUT' }])
+  const { renew, ttls } = await setup(false)
+  for (const call of [renew, ttls])
+    expect(await call([3n])).toEqual([{ kind: 'failed', code: 'TIMEOUT' }])
 })
 
 test('the connections of concurrent calls are reused', async () => {

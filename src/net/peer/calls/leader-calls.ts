@@ -41,6 +41,13 @@ export const LeaseBatchResponse = define('leasepb.LeaseBatchResponse', {
   leases: repeated(message(1, () => LeaseKeepAliveResponse)),
 })
 
+/** The endpoint that reads the TTLs of the leases in a `LeaseBatchRequest`. Not in etcd. */
+export const TTL_BATCH_PATH = '/leases/batch/ttl'
+/** A lease that does not exist has a TTL of -1. A lease without a result is omitted. */
+export const TtlBatchResponse = define('leasepb.TtlBatchResponse', {
+  leases: repeated(message(1, () => LeaseTimeToLiveResponse)),
+})
+
 export interface RemoteHash {
   readonly hash: number
   readonly revision: number
@@ -152,22 +159,25 @@ export async function postLeaseKeepAlive(
   throw new DaemonError('INTERNAL', { cause: new Error('lease: renew id mismatch') })
 }
 
-/**
- * Renews several leases at the leader and returns their TTLs as in `LeaseBatchResponse`. Throws
- * TIMEOUT, INTERNAL.
- */
-export async function postLeaseBatch(
+/** An endpoint that takes a `LeaseBatchRequest`. */
+export interface BatchEndpoint<Lease> {
+  readonly path: string
+  readonly response: { readonly decode: (bytes: Uint8Array) => { leases: readonly Lease[] } }
+}
+
+/** Sends several leases to the leader, and returns their responses. Throws TIMEOUT, INTERNAL. */
+export async function postLeaseBatch<Lease extends { readonly ID: bigint }>(
   urls: readonly string[],
+  { path, response }: BatchEndpoint<Lease>,
   ids: readonly LeaseId[],
   options: LeaseCallOptions,
-): Promise<ReadonlyMap<bigint, number> | 'unsupported'> {
+): Promise<ReadonlyMap<bigint, Lease> | 'unsupported'> {
   const contentType = 'application/protobuf'
   const body = LeaseBatchRequest.encode({ leases: ids.map((ID) => ({ ID })) })
-  const { pool } = options
-  const request = { method: 'POST', path: LEASE_BATCH_PATH, contentType, body, pool } as const
+  const request = { method: 'POST', path, contentType, body, pool: options.pool } as const
   try {
     const bytes = await requestFromAny(urls, request, options, leaseError)
-    return new Map(decodeResponse(LeaseBatchResponse, bytes).leases.map(({ ID, TTL }) => [ID, TTL]))
+    return new Map(decodeResponse(response, bytes).leases.map((lease) => [lease.ID, lease]))
   } catch (error) {
     // Here, status 404 means that the leader lacks the endpoint, and not that a lease is missing.
     if (DaemonError.from(error).code === 'LEASE_NOT_FOUND') return 'unsupported'

@@ -14,6 +14,7 @@ import {
 } from '../../../../src/net/peer/calls/cluster-discovery.js'
 import {
   getHashKV,
+  LEASE_BATCH_PATH,
   LeaseBatchRequest,
   LeaseBatchResponse,
   LeaseInternalRequest,
@@ -258,7 +259,10 @@ test('a batch of renewals returns the TTLs, or that the leader lacks the endpoin
     )
     response.end(LeaseBatchResponse.encode({ leases }))
   }
-  expect(await postLeaseBatch([url], ids, options)).toEqual(new Map(ids.map((id, at) => [id, at])))
+  const endpoint = { path: LEASE_BATCH_PATH, response: LeaseBatchResponse }
+  expect(await postLeaseBatch([url], endpoint, ids, options)).toEqual(
+    new Map(ids.map((ID, TTL) => [ID, { ID, TTL }])),
+  )
   respond = (response) => response.writeHead(404).end('404 page not found\n')
-  expect(await postLeaseBatch([url], ids, options)).toBe('unsupported')
+  expect(await postLeaseBatch([url], endpoint, ids, options)).toBe('unsupported')
 })
