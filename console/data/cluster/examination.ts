@@ -124,7 +124,7 @@ function examinationOf(report: ClusterReport): Examination {
         : [
             `Version, lag and space of ${silent}: etcd does not report them to the console, nor does a member that requires client certificates but no peer certificates.`,
           ]),
-      'Client URLs, data consistency, and space by prefix: only “etcdctl doctor” checks them.',
+      'Client URLs, data consistency, settings, and space by prefix: only “etcdctl doctor” checks them.',
     ],
     nowMs,
     connection: { endpoints: [], flags: user === undefined ? [] : ['--user', user] },

@@ -6,13 +6,14 @@ import { readHistory } from '../../member/overview-reader.js'
 import { h } from '../../page/elements.js'
 import { failureBox, isAborted, repeat, type View, type ViewOptions } from '../../page/view.js'
 import { type ChartCard, type ChartedMember, chartCard } from './chart-card.js'
+import { createClientsCard } from './clients-card.js'
 import { createSlowestCard } from './slow-requests-card.js'
 
 /** Members take a sample every 10 s. */
 const INTERVAL_MS = 20_000
 const NO_PLOTS = 'The charts could not be loaded. Reload the page to try again.'
 
-/** The last hour of all members, and their slowest requests. */
+/** The last hour of all members, their busiest clients and their slowest requests. */
 export function createChartsView({ page, signal }: ViewOptions): View {
   const { calls } = page
   const failure = h('div')
@@ -27,7 +28,8 @@ export function createChartsView({ page, signal }: ViewOptions): View {
       if (loaded === undefined) grid.before(h('p', { class: 'state weak' }, NO_PLOTS))
     })
   const slowest = createSlowestCard({ page, signal })
-  const body = h('div', { hidden: true }, grid, slowest.element)
+  const clients = createClientsCard({ page, signal }, () => members)
+  const body = h('div', { hidden: true }, grid, clients, slowest.element)
   const histories = new Map<string, MemberHistory>()
   let members: readonly ChartedMember[] = []
 
