@@ -1,6 +1,6 @@
 page: docs/operate/tls.md
 runbook: true
-retry: [s_client, endpoint health]
+retry: [s_client, endpoint health, issued-by]
 steps:
   # The step that only links to "Rotate certificates".
   - after: '> both.crt'
