@@ -2,8 +2,13 @@ import type { Event } from '../../../wire/mvccpb.js'
 import * as rpc from '../../../wire/rpc.js'
 import { Writer } from '../../../wire/writer.js'
 
-/** Encoded events, and the offset at which each of their revisions starts. */
-type Encoding = Readonly<{ bytes: Uint8Array; revisions: number[]; offsets: number[] }>
+/** Encoded events, the offset at which each of their revisions starts, and the views from there. */
+type Encoding = Readonly<{
+  bytes: Uint8Array
+  revisions: number[]
+  offsets: number[]
+  tails: Uint8Array[]
+}>
 
 /** The events of an upstream response, encoded once for all watches with equal options. */
 export class SharedEvents {
@@ -18,15 +23,18 @@ export class SharedEvents {
   select(
     { filters, prevKv }: rpc.WatchCreateRequest,
     from: number,
-  ): Readonly<{ bytes: Uint8Array; lastRevision: number }> | undefined {
+  ): Readonly<{ bytes: Uint8Array; firstRevision: number; lastRevision: number }> | undefined {
     const omits = { PUT: filters.includes('NOPUT'), DELETE: filters.includes('NODELETE') }
     const options = Number(omits.PUT) + 2 * Number(omits.DELETE) + 4 * Number(prevKv)
     const encoding = this.#encodings.get(options) ?? this.#encode(omits, prevKv)
     this.#encodings.set(options, encoding)
-    const { bytes, revisions, offsets } = encoding
+    const { bytes, revisions, offsets, tails } = encoding
     const first = revisions.findIndex((revision) => revision >= from)
     if (first < 0) return undefined
-    return { bytes: bytes.subarray(offsets[first]), lastRevision: revisions.at(-1) ?? 0 }
+    const [firstRevision = 0, lastRevision = 0] = [revisions[first], revisions.at(-1)]
+    // Output is counted and copied once per array, so watches at one revision get the same array.
+    tails[first] ??= bytes.subarray(offsets[first])
+    return { bytes: tails[first], firstRevision, lastRevision }
   }
 
   #encode(omits: Readonly<Record<string, boolean>>, wantsPrevious: boolean): Encoding {
@@ -43,6 +51,6 @@ export class SharedEvents {
       const events = [wantsPrevious ? event : { ...event, prevKv: undefined }]
       rpc.WatchResponse.write({ events }, writer)
     }
-    return { bytes: writer.view(), revisions, offsets }
+    return { bytes: writer.view(), revisions, offsets, tails: [] }
   }
 }

@@ -33,8 +33,8 @@ interface BroadcastOptions {
   readonly nextRevision: number
   /** Its user must have permission to read the keys. */
   readonly caller: Caller
-  /** Called after a response was delivered to all receivers. */
-  readonly onResponse: (broadcast: WatchBroadcast) => void
+  /** Called after a response was delivered to all receivers. `from` was `nextRevision` before it. */
+  readonly onResponse: (broadcast: WatchBroadcast, from: number) => void
   /** The watch has ended. `unaffected` are the receivers that need another upstream watch. */
   readonly onEnd: (broadcast: WatchBroadcast, unaffected: Receiver[]) => void
 }
@@ -160,6 +160,6 @@ export class WatchBroadcast {
     if (outer.canceled) {
       this.stop()
       onEnd(this, unaffected)
-    } else onResponse(this)
+    } else if (!this.#isStopped) onResponse(this, from)
   }
 }

@@ -58,9 +58,9 @@ export class WatchBroadcasts {
       namespace,
       ...target,
       nextRevision: receiver.nextRevision,
-      onResponse: (one) => {
+      onResponse: (one, from) => {
         if (one.receivers.size > 1) metrics.responsesShared(one.receivers.size - 1)
-        this.#merge(one, name)
+        this.#merge(one, name, from)
       },
       onEnd: (one, unaffected) => {
         const moved = unaffected.filter((other) => this.#subscriptions.has(other))
@@ -101,13 +101,13 @@ export class WatchBroadcasts {
 
   /**
    * Moves the receivers of a watch to another one that is not ahead of it. They skip duplicate
-   * events.
+   * events. A watch that has not reached `from` is catching up, and would delay them.
    */
-  #merge(broadcast: WatchBroadcast, name: string): void {
+  #merge(broadcast: WatchBroadcast, name: string, from: number): void {
     if (broadcast.receivers.size >= MERGED_RECEIVERS_MAX) return
     for (const other of this.#groups.get(name) ?? []) {
       if (other === broadcast || !other.isCreated) continue
-      if (broadcast.nextRevision < other.nextRevision) continue
+      if (broadcast.nextRevision < other.nextRevision || other.nextRevision < from) continue
       for (const receiver of broadcast.receivers) {
         other.receivers.add(receiver)
         this.#subscriptions.set(receiver, { broadcast: other, name })

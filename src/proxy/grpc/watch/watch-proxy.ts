@@ -7,6 +7,7 @@ import { ClientError } from '../../../client/client-error.js'
 import { STATUS } from '../../../net/grpc/status.js'
 import { bidiStreamMethod } from '../../../net/grpc/typed-methods.js'
 import { type WatchClientTraits, watchClientTraits } from '../../../net/grpc/watch-client-traits.js'
+import { setTimeout } from '../../../platform/timers.js'
 import type { GrpcStatus, RequestListener, RpcMethod, StreamCall } from '../../../ports/rpc.js'
 import type { Codec, Encodable } from '../../../wire/codec.js'
 import * as rpc from '../../../wire/rpc.js'
@@ -15,23 +16,14 @@ import type { LeaderWatch } from '../upstream/leader-watch.js'
 import { type Caller, callerOfStream } from '../upstream/upstream.js'
 import { ProgressRequest, type WatchProgress } from './progress-request.js'
 import type { SharedEvents } from './shared-events.js'
+import { UnreadEvents } from './unread-events.js'
 import type { Receiver } from './watch-broadcast.js'
 import type { WatchBroadcasts } from './watch-broadcasts.js'
 
 /** Maximum watches per client stream. */
 const WATCHES_PER_STREAM_MAX = 16_384
-/**
- * Maximum bytes queued for a client, in addition to its largest response. Beyond this limit, the
- * client's stream is closed.
- */
-const QUEUED_BYTES_MAX = 64 * 1024 * 1024
-/**
- * When a stream queues the same events again for a further watch, they count as at most this many
- * bytes.
- */
-const REPEATED_BYTES_MAX = 4096
-/** Replaces `QUEUED_BYTES_MAX` while unread output has exhausted the memory budget. */
-const EXHAUSTED_QUEUED_BYTES_MAX = 1024 * 1024
+/** How often a stream with parked watches checks whether its client has caught up, ms. */
+const RESUME_CHECK_MS = 50
 /** A stream is paused while the requests that wait for an earlier one take more memory. */
 const WAITING_BYTES_MAX = 1024 * 1024
 /** The objects of a queued request, and of a watch with its upstream watch, without their keys. */
@@ -61,6 +53,15 @@ const watchBytes = (request: rpc.WatchCreateRequest): number => WATCH_BYTES + 3 
 /** Sends a response, with `events` as its already encoded events. */
 type Send = (response: rpc.WatchResponse, events?: Uint8Array) => void
 
+/** What a watch needs from its stream. */
+interface WatchHost {
+  readonly send: Send
+  /** Returns true if the client cannot take these events now. The watch then gets them again. */
+  maybePark(events: Uint8Array): boolean
+  onSynced(): void
+  onRestore(): void
+}
+
 /**
  * One client watch. Filters the shared responses for the events that it asked for and has not
  * received yet.
@@ -68,8 +69,7 @@ type Send = (response: rpc.WatchResponse, events?: Uint8Array) => void
 class ProxiedWatch implements Receiver, WatchProgress {
   readonly id: number
   readonly #request: rpc.WatchCreateRequest
-  readonly #send: Send
-  readonly #onSynced: () => void
+  readonly #host: WatchHost
   readonly onRestore: () => void
   #nextRevision: number
   #isCreated = false
@@ -77,16 +77,11 @@ class ProxiedWatch implements Receiver, WatchProgress {
   #eventRevision = 0
   #header: rpc.ResponseHeader | undefined
 
-  constructor(
-    id: number,
-    request: rpc.WatchCreateRequest,
-    { send, onSynced, onRestore }: Readonly<{ send: Send; onSynced(): void; onRestore(): void }>,
-  ) {
+  constructor(id: number, request: rpc.WatchCreateRequest, host: WatchHost) {
     this.id = id
     this.#request = request
-    this.#send = send
-    this.#onSynced = onSynced
-    this.onRestore = onRestore
+    this.#host = host
+    this.onRestore = host.onRestore
     this.#nextRevision = request.startRevision
   }
 
@@ -94,8 +89,8 @@ class ProxiedWatch implements Receiver, WatchProgress {
     return this.#nextRevision
   }
 
-  get key(): Uint8Array {
-    return this.#request.key
+  get request(): rpc.WatchCreateRequest {
+    return this.#request
   }
 
   get reservedBytes(): number {
@@ -121,7 +116,7 @@ class ProxiedWatch implements Receiver, WatchProgress {
   onProgress(at: number): void {
     if (at <= this.#syncedRevision) return
     this.#syncedRevision = at
-    this.#onSynced()
+    this.#host.onSynced()
   }
 
   receive(response: rpc.WatchResponse, events?: SharedEvents): void {
@@ -131,14 +126,14 @@ class ProxiedWatch implements Receiver, WatchProgress {
       return
     }
     this.#isCreated = true
-    this.#forward(response, events)
+    if (this.#forward(response, events) === 'parked') return
     const isFromNow = response.created && !response.canceled && this.startRevision === 0
     if (isFromNow) this.onProgress(response.header?.revision ?? 0)
     // The header of a response with events may be ahead of them, while the watch is catching up.
     this.onProgress(response.events.at(-1)?.kv?.modRevision ?? 0)
   }
 
-  #forward(response: rpc.WatchResponse, shared?: SharedEvents): void {
+  #forward(response: rpc.WatchResponse, shared?: SharedEvents): 'parked' | undefined {
     const at = response.header?.revision ?? 0
     const { created, canceled } = response
     const isProgress = !created && !canceled && response.events.length === 0
@@ -146,15 +141,21 @@ class ProxiedWatch implements Receiver, WatchProgress {
     // A watch that begins in the future may share an earlier one: it gets no progress before its
     // start.
     const hasStarted = at >= this.#request.startRevision
-    if (isProgress && !(this.#request.progressNotify && hasStarted)) return
+    if (isProgress && !(this.#request.progressNotify && hasStarted)) return undefined
     if (this.#nextRevision === 0) this.#nextRevision = at + 1
     const events = shared?.select(this.#request, this.#nextRevision)
+    if (events !== undefined && !canceled && this.#host.maybePark(events.bytes)) {
+      // The revisions since the previous event may have been compacted.
+      this.#nextRevision = events.firstRevision
+      return 'parked'
+    }
     const last = response.events.at(-1)?.kv?.modRevision ?? 0
     if (last >= this.#nextRevision) this.#nextRevision = last + 1
-    if (events === undefined && !isProgress && !created && !canceled) return
+    if (events === undefined && !isProgress && !created && !canceled) return undefined
     this.#header = response.header
     this.#eventRevision = events?.lastRevision ?? this.#eventRevision
-    this.#send({ ...response, events: [], watchId: this.id, fragment: false }, events?.bytes)
+    this.#host.send({ ...response, events: [], watchId: this.id, fragment: false }, events?.bytes)
+    return undefined
   }
 }
 
@@ -171,17 +172,10 @@ class WatchSession implements RequestListener<rpc.WatchRequest> {
     ask: (watch) => this.#options.broadcasts.requestProgress(watch),
     send: (response) => this.#send(response),
   })
-  /**
-   * An upper bound for the memory of the queued responses. `#counted` has the buffers that it
-   * includes.
-   */
-  #heldBytes = 0
-  /**
-   * An upper bound for the size of the largest queued response, which even a fast client has to
-   * queue.
-   */
-  #largestBytes = 0
-  readonly #counted = new WeakSet<ArrayBufferLike>()
+  readonly #unread: UnreadEvents
+  /** The watches that have left their upstream watch until the client has read its backlog. */
+  readonly #parked = new Set<ProxiedWatch>()
+  #resumeTimer: NodeJS.Timeout | undefined
   #nextId = 0
   #waitingBytes = 0
   /** Requests are handled in order, though each may have to wait for a member. */
@@ -192,6 +186,7 @@ class WatchSession implements RequestListener<rpc.WatchRequest> {
   constructor(options: WatchProxyOptions, call: WatchCall) {
     this.#options = options
     this.#call = call
+    this.#unread = new UnreadEvents(call, options.budget)
     this.#client = watchClientTraits(call)
     this.#caller = callerOfStream(call)
     call.onCancel(() => this.#close())
@@ -243,7 +238,7 @@ class WatchSession implements RequestListener<rpc.WatchRequest> {
     const [watch] = this.#watches.values()
     if (watch === undefined) return
     // A watch outlives its token. Without the current revision, the last known one must do.
-    const header = (await this.#currentHeader(watch.key)) ?? watch.lastHeader
+    const header = (await this.#currentHeader(watch.request.key)) ?? watch.lastHeader
     if (header !== undefined && !this.#isClosed) this.#progress.start(header)
   }
 
@@ -296,16 +291,42 @@ class WatchSession implements RequestListener<rpc.WatchRequest> {
       } else this.#send(response, events)
       if (response.canceled) this.#forget(watch)
     }
-    const watch = new ProxiedWatch(this.#nextId, request, {
+    const watch: ProxiedWatch = new ProxiedWatch(this.#nextId, request, {
       send,
+      maybePark: (events) => this.#maybePark(watch, events),
       onSynced: () => this.#progress.check(),
       // The client reconnects, and sees what it would see on a restored member.
       onRestore: () => this.#fail('the cluster was restored or replaced', STATUS.UNAVAILABLE),
     })
     this.#nextId += 1
     this.#watches.set(watch.id, watch)
-    const { key: from, rangeEnd, prevKv } = request
-    this.#options.broadcasts.add(watch, { key: from, rangeEnd, prevKv, caller: this.#caller })
+    this.#subscribe(watch)
+  }
+
+  #subscribe(watch: ProxiedWatch): void {
+    const { key, rangeEnd, prevKv } = watch.request
+    this.#options.broadcasts.add(watch, { key, rangeEnd, prevKv, caller: this.#caller })
+  }
+
+  /** Backpressure: the events stay in the members' history, and other clients are not delayed. */
+  #maybePark(watch: ProxiedWatch, events: Uint8Array): boolean {
+    if (this.#unread.tryAdmit(events)) return false
+    this.#options.broadcasts.remove(watch)
+    this.#parked.add(watch)
+    this.#resumeTimer ??= setTimeout(() => this.#maybeResume(), RESUME_CHECK_MS)
+    return true
+  }
+
+  #maybeResume(): void {
+    if (!this.#unread.isCaughtUp) {
+      this.#resumeTimer = setTimeout(() => this.#maybeResume(), RESUME_CHECK_MS)
+      return
+    }
+    this.#resumeTimer = undefined
+    // A watch can share only an upstream watch that is not ahead of it.
+    const parked = [...this.#parked].sort((a, b) => a.nextRevision - b.nextRevision)
+    this.#parked.clear()
+    for (const watch of parked) this.#subscribe(watch)
   }
 
   /** Why the client may not watch this range; undefined = it may. */
@@ -328,25 +349,15 @@ class WatchSession implements RequestListener<rpc.WatchRequest> {
     this.#send(rpc.WatchResponse.create({ header, watchId: id, canceled: true }))
   }
 
-  #forget({ id, reservedBytes }: ProxiedWatch): void {
-    if (this.#watches.delete(id)) this.#options.budget.release('watches', reservedBytes)
+  #forget(watch: ProxiedWatch): void {
+    this.#parked.delete(watch)
+    if (this.#watches.delete(watch.id)) this.#options.budget.release('watches', watch.reservedBytes)
   }
 
   #send(response: rpc.WatchResponse, events?: Uint8Array): void {
     if (this.#isClosed) return
     const head = rpc.WatchResponse.encode(response)
-    let bytes = head.length + (events?.length ?? 0)
-    if (events !== undefined && events.length > REPEATED_BYTES_MAX) {
-      if (this.#counted.has(events.buffer)) bytes = REPEATED_BYTES_MAX
-      this.#counted.add(events.buffer)
-    }
-    const unreadBytes = Math.min(this.#heldBytes, this.#call.queuedBytes)
-    this.#heldBytes = unreadBytes + bytes
-    this.#largestBytes = Math.max(Math.min(this.#largestBytes, unreadBytes), bytes)
-    const isExhausted = this.#options.budget.isExhausted('output')
-    const bytesMax = isExhausted ? EXHAUSTED_QUEUED_BYTES_MAX : QUEUED_BYTES_MAX
-    if (this.#heldBytes - this.#largestBytes > bytesMax) this.#fail('the client does not read')
-    else this.#call.sendEncoded(events === undefined ? [head] : [head, events])
+    this.#call.sendEncoded(events === undefined ? [head] : [head, events])
   }
 
   #fail(message: string, status: GrpcStatus = STATUS.RESOURCE_EXHAUSTED): void {
@@ -359,6 +370,7 @@ class WatchSession implements RequestListener<rpc.WatchRequest> {
     this.#isClosed = true
     this.#release()
     this.#progress.cancel()
+    clearTimeout(this.#resumeTimer)
     for (const watch of this.#watches.values()) {
       this.#options.broadcasts.remove(watch)
       this.#forget(watch)

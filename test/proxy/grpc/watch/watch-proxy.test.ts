@@ -118,20 +118,54 @@ test("a cancellation has a compact revision for Python's clients", async () => {
   expect(call.responses.at(-1)).toMatchObject({ canceled: true, compactRevision: 6 })
 })
 
-test('the limit on unread responses does not count the largest one', async () => {
-  const { call, stream } = await watch()
-  const sent: number[] = []
-  call.sendEncoded = (parts) => {
-    const bytes = parts.reduce((sum, { length }) => sum + length, 0)
-    Object.assign(call, { queuedBytes: call.queuedBytes + bytes })
-    return sent.push(bytes >> 20) > 0
-  }
-  for (const [at, mebibytes] of [65, 0, 63, 1].entries()) {
-    const value = new Uint8Array(mebibytes << 20)
-    const kv = KeyValue.create({ key: Buffer.from('a'), modRevision: revision(6 + at), value })
-    await stream.respond(6 + at, { events: [Event.create({ kv })] })
-  }
-  expect([sent, call.ending]).toEqual([[65, 0, 63], '8 the client does not read'])
+function put(stream: PlayedWatch, at: number, valueBytes = 0): Promise<void> {
+  const value = new Uint8Array(valueBytes)
+  const kv = KeyValue.create({ key: Buffer.from('a'), modRevision: revision(at), value })
+  return stream.respond(at, { events: [Event.create({ kv })] })
+}
+
+const revisionsOf = (responses: readonly rpc.WatchResponse[]) =>
+  responses.flatMap(({ events }) => events.map(({ kv }) => kv?.modRevision))
+
+test.each([
+  'its client does not read',
+  'output has exhausted the budget',
+])('a watch waits while %s, and then gets every event once', async (cause) => {
+  const { call, stream, upstream, budget } = await watch({}, '', 32 << 20)
+  const resumed = new PlayedWatch()
+  upstream.mockReturnValue(resumed)
+  await put(stream, 6, 2 << 20)
+  const [queuedBytes, outputBytes] = cause.includes('budget') ? [0, 32 << 20] : [2 << 20, 0]
+  Object.assign(call, { queuedBytes })
+  budget.reserve('output', outputBytes)
+  await put(stream, 20, 1 << 20)
+  expect([revisionsOf(call.responses), stream.isCancelled]).toEqual([[6], true])
+
+  Object.assign(call, { queuedBytes: 0 })
+  budget.release('output', outputBytes)
+  await expect.poll(() => upstream.mock.calls[1]?.[0]).toMatchObject({ startRevision: 20 })
+  await resumed.respond(21, { created: true })
+  for (const at of [20, 21]) await put(resumed, at, 1 << 20)
+  expect([revisionsOf(call.responses), call.ending]).toEqual([[6, 20, 21], ''])
+  expect(call.responses.filter(({ created }) => created)).toHaveLength(1)
+  call.cancel()
+  expect([resumed.isCancelled, budget.bytesOf('watches')]).toEqual([true, 0])
+})
+
+test('a watch that is up to date does not join one that is catching up', async () => {
+  const { listener, stream, upstream } = await watch()
+  const lagging = new PlayedWatch()
+  upstream.mockReturnValue(lagging)
+  const init = { key: Buffer.from('a'), startRevision: revision(2) }
+  listener.onRequest(
+    rpc.WatchRequest.create({ createRequest: rpc.WatchCreateRequest.create(init) }),
+  )
+  await turn()
+  await lagging.respond(5, { created: true })
+  await put(stream, 6)
+  expect([stream.isCancelled, lagging.isCancelled]).toEqual([false, false])
+  await put(lagging, 6)
+  expect([stream.isCancelled, lagging.isCancelled]).toEqual([false, true])
 })
 
 const create = (key: string): rpc.WatchRequest =>
@@ -156,17 +190,9 @@ test('a burst of requests pauses its stream until they are served', async () => 
   expect([budget.bytesOf('requests'), budget.bytesOf('watches')]).toEqual([0, 0])
 })
 
-test('the memory budget rejects a watch, and ends a stream that has unread events', async () => {
-  const { call, listener, stream, budget } = await watch({}, '', 100_000)
+test('the memory budget rejects a watch', async () => {
+  const { call, listener } = await watch({}, '', 100_000)
   listener.onRequest(create('k'.repeat(20_000)))
   await turn()
   expect(call.responses.at(-1)?.cancelReason).toContain('memory budget for watches')
-  budget.reserve('output', 100_000)
-  for (const at of [6, 7, 8]) {
-    const value = new Uint8Array(1 << 20)
-    const kv = KeyValue.create({ key: Buffer.from('a'), modRevision: revision(at), value })
-    await stream.respond(at, { events: [Event.create({ kv })] })
-    Object.assign(call, { queuedBytes: call.queuedBytes + value.length })
-  }
-  expect(call.ending).toBe('8 the client does not read')
 })
