@@ -6,6 +6,7 @@
 import { bytesFromText, textFromBytes } from '../../base/bytes/byte-text.js'
 import type { DeferredBytes } from '../../base/bytes/deferred-bytes.js'
 import { latin1FromBytes } from '../../base/bytes/latin1.js'
+import { ownedBytes } from '../../base/bytes/owned-bytes.js'
 import { Role, User } from '../../wire/mvccpb.js'
 
 export type AuthBucket = 'auth' | 'authUsers' | 'authRoles'
@@ -56,13 +57,19 @@ export function readRevision(rows: readonly AuthRow[]): number {
   return Number(new DataView(value.buffer, value.byteOffset, value.byteLength).getBigUint64(0))
 }
 
-export const readUser = ({ value }: AuthRow): User => User.decode(value)
+/** Keeps no view of the row, or a restored user would take more memory than a new one. */
+export function readUser({ value }: AuthRow): User {
+  const user = User.decode(value)
+  return { ...user, name: ownedBytes(user.name), password: ownedBytes(user.password) }
+}
 
 /** Drops permissions of an unknown type: they grant nothing, and could not be encoded again. */
 export function readRole({ value }: AuthRow): Role {
   const role = Role.decode(value)
-  const keyPermission = role.keyPermission.filter(({ permType }) => permType !== 'UNKNOWN')
-  return { name: role.name, keyPermission }
+  const keyPermission = role.keyPermission
+    .filter(({ permType }) => permType !== 'UNKNOWN')
+    .map((one) => ({ ...one, key: ownedBytes(one.key), rangeEnd: ownedBytes(one.rangeEnd) }))
+  return { name: ownedBytes(role.name), keyPermission }
 }
 
 export const nameOf = ({ name }: User | Role): string => textFromBytes(name)
