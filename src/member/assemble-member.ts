@@ -82,6 +82,7 @@ export function assembleMember(options: MemberOptions): MemberParts {
   const { id, clusterId, settings, node, storage, snapshotIndex, unsavedHardState, hub } = options
   const { clock, scheduler, every, log, wal, network, leaderCalls, requestIds, passwords } = options
   const { installState, stageSnapshot, memoryMonitor, endProcess, onRemoved } = options
+  const { completeSnapshot, spoolSnapshotData } = options
   const { observer, authObserver, tracer, onEntryApplied } = options
 
   // Shared state, logging and metrics.
@@ -156,7 +157,8 @@ export function assembleMember(options: MemberOptions): MemberParts {
     sendSnapshot: (message) => {
       if (!space?.holdsSnapshot(message.to)) exchange.send(message)
     },
-    installSnapshot: (snapshot, write, done) => exchange.install(snapshot, write, done),
+    installSnapshot: (snapshot, write, done) =>
+      exchange.install(completeSnapshot(snapshot), write, done),
     backendKeepsUp: (resume) => maintenance.keepsUp(resume),
     canApply: (entry, resume) => applier.isReady(entry, resume),
     apply: (entry) => applier.apply(entry),
@@ -196,9 +198,10 @@ export function assembleMember(options: MemberOptions): MemberParts {
     onRemoved,
     removedAtStart: options.removedAtStart,
     settings,
-    stageSnapshot: (message, body) => {
+    spoolSnapshotData,
+    stageSnapshot: (message, body, data) => {
       if (message.snapshot !== undefined) health.onSnapshotOffered(message.snapshot.metadata.index)
-      return stageSnapshot(message, body)
+      return stageSnapshot(message, body, data)
     },
     wal,
     current,

@@ -9,6 +9,7 @@ import type { MemoryMonitor } from '../ports/memory.js'
 import type { Passwords } from '../ports/passwords.js'
 import type { PeerEvents, PeerNetwork } from '../ports/peer-network.js'
 import type { RequestTracer } from '../ports/tracing.js'
+import type { LargeSnapshot } from '../store/snapshot/snapshot-file.js'
 import type { DiskSpace } from '../store/space/disk-space.js'
 import type { Entry, HardState, Snapshot } from '../wire/raftpb.js'
 import type { MemberSettings } from './member-settings.js'
@@ -65,13 +66,16 @@ export interface MemberOptions extends SharedPorts {
   readonly wal: MemberWal
   readonly network: PeerNetwork
   readonly requestIds: RequestIds
+  /** Adds the data that Raft has not seen to a received snapshot. */
+  readonly completeSnapshot: (snapshot: Snapshot) => LargeSnapshot
   /** Installs a received snapshot: swaps the backend's content and restores the state from it. */
   readonly installState: (
-    snapshot: Snapshot,
+    snapshot: LargeSnapshot,
     done: (failure: Error | undefined, state: ReplicatedState | undefined) => void,
   ) => void
   /** Stores the body of an incoming snapshot until it is installed. */
   readonly stageSnapshot: PeerEvents['receiveSnapshot']
+  readonly spoolSnapshotData: PeerEvents['spoolSnapshotData']
   /**
    * The disk failed or the state is inconsistent: the process must exit without acknowledging
    * anything more.

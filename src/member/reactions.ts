@@ -162,7 +162,7 @@ export class Reactions {
   }
 
   /** Switches to the state that was restored from a received snapshot. */
-  onReplaced(state: ReplicatedState, snapshot: Snapshot): void {
+  onReplaced(state: ReplicatedState, snapshot: Pick<Snapshot, 'metadata'>): void {
     mark('member/snapshot-installed')
     const { authEvents, compactor, events, hub, id: self, network, reads, tenants } = this.#options
     const old = this.#options.current.state
@@ -171,7 +171,7 @@ export class Reactions {
     events.clusterVersionRestored(old.membership.version, state.membership.version)
     state.store.counts.addAll(old.store.counts)
     authEvents.replaced(old.auth, state.auth)
-    old.v2.retire()
+    state.v2.continueAuthChanges(old.v2)
     this.#options.current.replace(state, snapshot.metadata.confState)
     const { membership } = state
     for (const id of before) {

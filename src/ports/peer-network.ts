@@ -2,7 +2,7 @@
  * Interface to the other members: etcd's peer protocol in production, virtual links in the
  * simulator. Types only.
  */
-import type { LargeBytes } from '../base/bytes/large-bytes.js'
+import type { LargeBytes, SpooledBytes } from '../base/bytes/large-bytes.js'
 import type { MemberId } from '../base/ids.js'
 import type { Message } from '../wire/raftpb.js'
 
@@ -92,7 +92,14 @@ export interface PeerEvents {
   isMember(id: MemberId): boolean
   /**
    * Receives the body of a MsgSnap before the message is delivered. Resolves once the body is
-   * durable; rejects if this server cannot import its format.
+   * durable; rejects if this server cannot import its format. `data` replaces the data of the
+   * message's snapshot. The caller discards it only if this rejects.
    */
-  receiveSnapshot(message: Message, body: AsyncIterable<Uint8Array>): Promise<void>
+  receiveSnapshot(
+    message: Message,
+    body: AsyncIterable<Uint8Array>,
+    data?: SpooledBytes,
+  ): Promise<void>
+  /** Writes the large data of a MsgSnap to disk, before its metadata has arrived. */
+  spoolSnapshotData(chunks: AsyncIterable<Uint8Array>): Promise<SpooledBytes>
 }

@@ -485,6 +485,7 @@ export class SimulatedNode implements Host {
           engines,
           log,
           scheduler,
+          snapshotFiles: this.logPlace.snapshots,
           space: this.#space,
           stageDatabase: this.#stageDatabase(engines),
           createNetwork: (events) => this.#createNetwork(start, events, log),

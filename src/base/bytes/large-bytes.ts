@@ -15,6 +15,12 @@ export interface ChunkedBytes {
   chunks(): Iterable<Uint8Array>
 }
 
+/** Bytes in a temporary file. */
+export interface SpooledBytes extends ChunkedBytes {
+  /** Removes the file. Call it once. */
+  discard(): void
+}
+
 export type LargeBytes = Uint8Array | ChunkedBytes
 
 /** Each chunk is valid only until the next is requested. */

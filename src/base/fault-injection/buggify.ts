@@ -121,6 +121,7 @@ export type ThresholdName =
   | 'txn/slice-keys'
   | 'txn/step-keys'
   | 'v2/expiry-step-nodes'
+  | 'v2/walk-slice-nodes'
   | 'wal/batch-bytes'
   | 'wal/bulk-bytes'
   | 'wal/large-batch-bytes'

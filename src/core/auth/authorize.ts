@@ -57,6 +57,8 @@ export function authorize(
 ): ErrorCode | undefined {
   const { auth, lessor } = state
   if (!auth.isEnabled) return undefined
+  // The leases are discarded too, and a lease without keys would be open to anyone.
+  if (auth.isUnavailable) return 'STOPPED'
   switch (guarded.operation) {
     case 'range':
       return checkKeys(auth, caller, guarded.request, 'read')

@@ -93,6 +93,7 @@ export class V3AuthState implements AuthView {
   /** The auth revision at which authentication was last disabled, as far as this member knows. */
   #disabledAt = 0
   #isEnabled = false
+  #isDiscarded = false
   #revision = 0
 
   constructor(rows: AuthRows, stored: StoredAuth = { auth: [], authUsers: [], authRoles: [] }) {
@@ -121,6 +122,18 @@ export class V3AuthState implements AuthView {
 
   get isEnabled(): boolean {
     return this.#isEnabled
+  }
+
+  /** Whether callers must be checked, but cannot be until a snapshot has replaced this state. */
+  get isUnavailable(): boolean {
+    return this.#isEnabled && this.#isDiscarded
+  }
+
+  /** Releases the users and roles of a state that is being replaced. `isEnabled` is unchanged. */
+  discard(): void {
+    this.#isDiscarded = true
+    this.#accounts.clear()
+    this.#roles.clear()
   }
 
   get revision(): number {

@@ -14,6 +14,7 @@ import { DurableLog } from '../raft/durable-log.js'
 import type { ReplicatedState } from '../replicated-state.js'
 import { RequestIds } from '../request-ids.js'
 import { checkReceivedSnapshot } from '../snapshot/check-received.js'
+import { ReceivedData } from '../snapshot/received-data.js'
 import { WatchHub } from '../watch/watch-hub.js'
 import { passMs } from '../watch/watch-limits.js'
 import { createNode } from './create-node.js'
@@ -78,6 +79,7 @@ export async function composeMember<Network extends PeerNetwork>(
     invariant(member !== undefined, 'the member exists before anything runs')
     return member
   }
+  const received = new ReceivedData(ports)
   const network = ports.createNetwork(peerEventsOf(current))
   const hub = composeHub(options, { current, state })
   const wal = new DurableLog({
@@ -90,9 +92,10 @@ export async function composeMember<Network extends PeerNetwork>(
     // Send first, so that followers write concurrently with the leader.
     beforeSmallWrite: () => network.flush(),
   })
-  ports.every(threshold('wal/purge-interval-ms', PURGE_INTERVAL_MS), () =>
-    tryPurge(log, () => wal.purge()),
-  )
+  ports.every(threshold('wal/purge-interval-ms', PURGE_INTERVAL_MS), () => {
+    tryPurge(log, () => wal.purge())
+    if (member !== undefined) received.discardThrough(member.appliedIndex)
+  })
   if (ports.space !== undefined) {
     ports.every(LOW_SPACE_PURGE_INTERVAL_MS, () => {
       if (member?.space?.isLow) tryPurge(log, () => wal.purgeForSpace())
@@ -115,15 +118,18 @@ export async function composeMember<Network extends PeerNetwork>(
     wal: adapt?.log?.(wal) ?? wal,
     network,
     requestIds: new RequestIds(start.id, ports.entropy),
-    stageSnapshot: async (message, body) => {
+    spoolSnapshotData: (chunks) => received.spool(chunks),
+    completeSnapshot: (snapshot) => received.complete(snapshot),
+    stageSnapshot: async (message, body, data) => {
       const onReceived = current().beginWork('received-snapshot')
-      await checkReceivedSnapshot(message, scheduler)
+      await checkReceivedSnapshot(data ?? message.snapshot?.data, scheduler)
       let onSynced: (() => void) | undefined
       const watched = endsWith(body, () => {
         onSynced = current().beginWork('received-snapshot-sync')
       })
       const index = message.snapshot?.metadata.index ?? ZERO_INDEX
       await stageSnapshot(engines, index, watched, ports)
+      if (data !== undefined) received.keep(index, data)
       onSynced?.()
       onReceived()
     },
@@ -131,16 +137,19 @@ export async function composeMember<Network extends PeerNetwork>(
       replaceEngine(engines, current().backend, snapshot.metadata.index, scheduler)
         .then((fresh) => {
           // The old state and the new one together would need twice the memory.
-          const { auth, backend, lessor, store } = current().state
+          const { auth, backend, lessor, store, v2 } = current().state
           backend.discardRows()
           store.discardIndex()
-          // Open keep-alive streams continue meanwhile, and their permission check needs the keys
-          // of each lease.
-          if (!auth.isEnabled) lessor.discard()
+          lessor.discard()
+          auth.discard()
+          v2.discard()
           return restore(fresh, snapshot)
         })
         .then(
-          (restored) => done(undefined, restored),
+          (restored) => {
+            received.discardThrough(snapshot.metadata.index)
+            done(undefined, restored)
+          },
           (error: unknown) => done(DaemonError.from(error), undefined),
         )
     },
@@ -181,7 +190,8 @@ function peerEventsOf(current: () => Member): PeerEvents {
     removedFromCluster: () => current().inbox.removedFromCluster(),
     isRemoved: (id) => current().inbox.isRemoved(id),
     isMember: (id) => current().inbox.isMember(id),
-    receiveSnapshot: (message, body) => current().inbox.receiveSnapshot(message, body),
+    receiveSnapshot: (message, body, data) => current().inbox.receiveSnapshot(message, body, data),
+    spoolSnapshotData: (chunks) => current().inbox.spoolSnapshotData(chunks),
   }
 }
 

@@ -77,7 +77,7 @@ export class DurableLog implements MemberWal {
     })
   }
 
-  /** Saves are serialized: a received snapshot can arrive while a local one is being saved. */
+  /** Saves are serialized. */
   saveSnapshot(snapshot: LargeSnapshot, done: Done): void {
     this.#saves.push({ snapshot, done })
     if (this.#saves.length === 1) this.#saveNext()
@@ -88,8 +88,10 @@ export class DurableLog implements MemberWal {
     if (save === undefined) return
     const finish = (failure: Error | undefined): void => {
       this.#saves.shift()
+      // `done` may start a save itself.
+      const hasNext = this.#saves.length > 0
       save.done(failure)
-      this.#saveNext()
+      if (hasNext) this.#saveNext()
     }
     this.#snapshots.save(save.snapshot, (unsaved) => {
       if (unsaved !== undefined) {

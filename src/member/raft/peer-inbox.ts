@@ -1,3 +1,4 @@
+import type { SpooledBytes } from '../../base/bytes/large-bytes.js'
 import { threshold } from '../../base/fault-injection/buggify.js'
 import type { MemberId } from '../../base/ids.js'
 import { isNoSpace } from '../../base/no-space.js'
@@ -26,6 +27,7 @@ export interface PeerInboxOptions
     | 'onRemoved'
     | 'removedAtStart'
     | 'settings'
+    | 'spoolSnapshotData'
     | 'stageSnapshot'
     | 'wal'
   > {
@@ -188,11 +190,21 @@ export class PeerInbox implements PeerEvents {
     return this.#options.current.state.membership.member(id) !== undefined
   }
 
-  receiveSnapshot(message: Message, body: AsyncIterable<Uint8Array>): Promise<void> {
+  receiveSnapshot(
+    message: Message,
+    body: AsyncIterable<Uint8Array>,
+    data?: SpooledBytes,
+  ): Promise<void> {
     if (isRequestedSnapshot(message)) return Promise.reject(new Error('no backend was requested'))
-    return this.#options.stageSnapshot(message, body).catch((error: unknown) => {
-      if (isNoSpace(error)) this.#options.space?.onSnapshotRejected()
-      throw error
-    })
+    return this.#options.stageSnapshot(message, body, data).catch(this.#onSnapshotFailed)
+  }
+
+  spoolSnapshotData(chunks: AsyncIterable<Uint8Array>): Promise<SpooledBytes> {
+    return this.#options.spoolSnapshotData(chunks).catch(this.#onSnapshotFailed)
+  }
+
+  readonly #onSnapshotFailed = (error: unknown): never => {
+    if (isNoSpace(error)) this.#options.space?.onSnapshotRejected()
+    throw error
   }
 }

@@ -1,3 +1,4 @@
+import type { SpooledBytes } from '../../base/bytes/large-bytes.js'
 import { threshold } from '../../base/fault-injection/buggify.js'
 import { type MemberId, type Term, ZERO_INDEX } from '../../base/ids.js'
 import { InvariantViolation } from '../../base/invariant.js'
@@ -5,7 +6,8 @@ import type { Membership } from '../../core/membership/membership.js'
 import { payloadsSize } from '../../core/raft/entry-size.js'
 import type { RawNode } from '../../core/raft/raw-node.js'
 import type { PeerEvents, PeerNetwork } from '../../ports/peer-network.js'
-import type { Message, Snapshot } from '../../wire/raftpb.js'
+import type { LargeSnapshot } from '../../store/snapshot/snapshot-file.js'
+import type { Message } from '../../wire/raftpb.js'
 import { createNode } from '../compose/create-node.js'
 import { stageSnapshot } from '../compose/engine-lifecycle.js'
 import type { CompositionSettings, MemberPorts } from '../compose/member-composition.js'
@@ -14,6 +16,7 @@ import { WAL_QUEUE_BYTES_MAX } from '../member-settings.js'
 import { lostEntries } from '../raft/lost-entries.js'
 import { RaftLoop } from '../raft/raft-loop.js'
 import { checkReceivedSnapshot } from '../snapshot/check-received.js'
+import { ReceivedData } from '../snapshot/received-data.js'
 import { BackendFetch, type FetchGoal } from './backend-fetch.js'
 
 /** The messages of a follower that only votes and appends. */
@@ -25,8 +28,17 @@ const HANDLED: ReadonlySet<Message['type']> = new Set([
 ] as const)
 
 export type FetchOutcome =
-  /** The backend is staged. Its sender knew in `term` that the snapshot's entry was committed. */
-  | Readonly<{ kind: 'staged'; snapshot: Snapshot; term: Term; from: MemberId }>
+  /**
+   * The backend is staged. Its sender knew in `term` that the snapshot's entry was committed. The
+   * receiver of the outcome discards `spooled`, which is the snapshot's data if that is on disk.
+   */
+  | Readonly<{
+      kind: 'staged'
+      snapshot: LargeSnapshot
+      spooled?: SpooledBytes | undefined
+      term: Term
+      from: MemberId
+    }>
   /** All peers run etcd. */
   | Readonly<{ kind: 'unsupported' }>
   /** The goal is no longer needed. */
@@ -47,6 +59,7 @@ interface WalOnlyOptions<Network extends PeerNetwork> {
     | 'log'
     | 'onEnd'
     | 'scheduler'
+    | 'snapshotFiles'
     | 'space'
     | 'stageDatabase'
   >
@@ -154,12 +167,22 @@ export class WalOnlyMember<Network extends PeerNetwork> implements PeerEvents {
    * Accepts any snapshot: one that this member has requested, or one that the leader sends to a
    * lagging follower.
    */
-  async receiveSnapshot(message: Message, body: AsyncIterable<Uint8Array>): Promise<void> {
-    const { from, snapshot, term } = message
-    if (this.#isStopped || snapshot === undefined) throw new Error('raft: stopped')
-    await checkReceivedSnapshot(message, this.#options.ports.scheduler)
+  async receiveSnapshot(
+    message: Message,
+    body: AsyncIterable<Uint8Array>,
+    spooled?: SpooledBytes,
+  ): Promise<void> {
+    const { from, term } = message
+    if (this.#isStopped || message.snapshot === undefined) throw new Error('raft: stopped')
+    const snapshot = { ...message.snapshot, data: spooled ?? message.snapshot.data }
+    await checkReceivedSnapshot(snapshot.data, this.#options.ports.scheduler)
     await this.#fetch.receive(from, snapshot.metadata.index, body)
-    if (!this.#isStopped) this.#finish({ kind: 'staged', snapshot, term, from })
+    if (this.#isStopped) spooled?.discard()
+    else this.#finish({ kind: 'staged', snapshot, spooled, term, from })
+  }
+
+  spoolSnapshotData(chunks: AsyncIterable<Uint8Array>): Promise<SpooledBytes> {
+    return new ReceivedData(this.#options.ports).spool(chunks)
   }
 
   /** Lets this member vote at once if the leader has exited; see `FastFailover`. */

@@ -5,7 +5,8 @@ import { NO_BYTES } from '../../core/raft/message.js'
 import type { RaftMessage } from '../../core/raft/raw-node.js'
 import type { LogFields } from '../../ports/log.js'
 import type { SnapshotBody } from '../../ports/peer-network.js'
-import type { Message, Snapshot } from '../../wire/raftpb.js'
+import type { LargeSnapshot } from '../../store/snapshot/snapshot-file.js'
+import type { Message } from '../../wire/raftpb.js'
 import type { CurrentState } from '../current-state.js'
 import type { MemberOptions } from '../member-options.js'
 import type { LatencyRecorder } from '../observe/latency-recorder.js'
@@ -18,7 +19,7 @@ import type { ReplicatedState } from '../replicated-state.js'
 import type { RunState } from '../run-state.js'
 import type { CapturedSnapshot, Snapshotter } from './snapshotter.js'
 
-const incoming = ({ metadata }: Snapshot): LogFields => ({
+const incoming = ({ metadata }: LargeSnapshot): LogFields => ({
   'incoming-leader-snapshot-index': metadata.index,
   'incoming-leader-snapshot-term': metadata.term,
 })
@@ -44,10 +45,13 @@ export interface SnapshotExchangeOptions
   readonly logWriter: Pick<WalWriter, 'isClosed' | 'write'>
   readonly loop: Pick<RaftLoop, 'appliedIndex'>
   readonly inbox: Pick<PeerInbox, 'snapshotSent'>
-  readonly snapshots: Pick<Snapshotter, 'capture' | 'catchingUp' | 'savedIndex'>
+  readonly snapshots: Pick<
+    Snapshotter,
+    'capture' | 'catchingUp' | 'resume' | 'savedIndex' | 'suspend'
+  >
   readonly onFatal: OnFatal
   /** A received snapshot was installed; `state` must become the current state. */
-  readonly onReplaced: (state: ReplicatedState, snapshot: Snapshot) => void
+  readonly onReplaced: (state: ReplicatedState, snapshot: LargeSnapshot) => void
 }
 
 /** Sends snapshots to lagging followers, and installs the snapshots that the leader sends. */
@@ -141,8 +145,8 @@ export class SnapshotExchange {
    * Installs a received snapshot. Its file and WAL record are made durable first, then the entries
    * that follow it; only then is the state replaced.
    */
-  install(snapshot: Snapshot, write: DurableWrite, done: () => void): void {
-    const { log, loop, logWriter, snapshots, wal } = this.#options
+  install(snapshot: LargeSnapshot, write: DurableWrite, done: () => void): void {
+    const { log, loop, snapshots } = this.#options
     const isNewer = snapshot.metadata.index > loop.appliedIndex
     invariant(isNewer, 'a received snapshot is newer than the applied state')
     this.isReplacing = true
@@ -151,6 +155,13 @@ export class SnapshotExchange {
       'current-applied-index': loop.appliedIndex,
       ...incoming(snapshot),
     })
+    // A snapshot of the old state would keep its v2 store in memory alongside the new one.
+    snapshots.suspend(() => this.#save(snapshot, write, done))
+  }
+
+  #save(snapshot: LargeSnapshot, write: DurableWrite, done: () => void): void {
+    const { logWriter, runState, wal } = this.#options
+    if (runState.isStopped) return
     failpoint('raftBeforeSaveSnap')
     wal.saveSnapshot(snapshot, (failure) => {
       if (failure !== undefined) {
@@ -181,7 +192,7 @@ export class SnapshotExchange {
     for (const done of waiting) done()
   }
 
-  #replace(snapshot: Snapshot, done: () => void): void {
+  #replace(snapshot: LargeSnapshot, done: () => void): void {
     const { installState, log, onReplaced, snapshots } = this.#options
     // The snapshot is in the WAL and its content is staged: the next start installs it.
     if (this.#options.runState.isStopped) return
@@ -200,7 +211,7 @@ export class SnapshotExchange {
       }
       this.#endReplacement()
       this.isReplacing = false
-      snapshots.savedIndex = snapshot.metadata.index
+      snapshots.resume(snapshot.metadata.index)
       onReplaced(state, snapshot)
       const { index } = snapshot.metadata
       log.info('applied incoming Raft snapshot', { 'snapshot-index': index })

@@ -67,6 +67,8 @@ export class Snapshotter {
   /** Index of the newest snapshot on disk. */
   savedIndex: LogIndex
   #isSaving = false
+  #isSuspended = false
+  #onSaved: (() => void) | undefined
   /** The snapshot that is being saved takes more than one event-loop iteration to encode. */
   #isLarge = false
   /** The loop's `appliedBytes` at the newest snapshot that this member has saved. */
@@ -110,6 +112,19 @@ export class Snapshotter {
     return { metadata, v2, encode }
   }
 
+  /** Starts no save until `resume`. Calls `done` once none is in flight, at once in most cases. */
+  suspend(done: () => void): void {
+    this.#isSuspended = true
+    if (this.#isSaving) this.#onSaved = done
+    else done()
+  }
+
+  /** A received snapshot is now the newest on disk. */
+  resume(savedIndex: LogIndex): void {
+    this.#isSuspended = false
+    this.savedIndex = savedIndex
+  }
+
   /** Truncates the in-memory Raft log, and saves a snapshot if one is due or `isForced` is set. */
   maybeSave(applied: LogIndex, isForced: boolean): void {
     if (this.#cutThrough !== undefined && applied >= this.#cutThrough) this.#isSaveDue = true
@@ -120,6 +135,7 @@ export class Snapshotter {
       applied - this.savedIndex > settings.snapshotCount ||
       loop.appliedBytes > this.#dueAtBytes ||
       buggify('member/snapshot-early')
+    if (this.#isSuspended) return
     if (this.#isSaving || applied <= this.savedIndex || !(isDue || isForced)) return
     this.#save(applied)
   }
@@ -207,8 +223,7 @@ export class Snapshotter {
       this.#isLarge = true
       captured.encode((failure, snapshot) => {
         if (snapshot === undefined) this.#fail(failure)
-        // A received snapshot may have overtaken this one.
-        else if (runState.isStopped || this.savedIndex >= applied) this.#endSave(appliedBytes)
+        else if (runState.isStopped) this.#endSave(appliedBytes)
         else {
           this.#dueAtBytes = appliedBytes + this.#bytesUntilNext(snapshot.data.length)
           this.#isLarge = 'chunks' in snapshot.data
@@ -224,15 +239,15 @@ export class Snapshotter {
     // A restart ignores a snapshot whose index is above the commit index in the WAL.
     loop.writeDeferred()
     wal.saveSnapshot(snapshot, (failure) => {
-      this.#endSave(appliedBytes)
       if (failure !== undefined) {
         this.#fail(failure)
         return
       }
-      if (index > this.savedIndex) this.savedIndex = index
+      this.savedIndex = index
       log.info('saved snapshot', { 'snapshot-index': index })
       const cut = storage.firstIndex() - 1
       if (cut > 0) log.info('compacted Raft logs', { 'compact-index': cut })
+      this.#endSave(appliedBytes)
     })
   }
 
@@ -241,6 +256,9 @@ export class Snapshotter {
     this.#isSaving = false
     this.#isLarge = false
     this.#savedAtBytes = appliedBytes
+    const onSaved = this.#onSaved
+    this.#onSaved = undefined
+    onSaved?.()
   }
 
   /** A shutdown can interrupt the save; that is not a fatal error. */

@@ -252,11 +252,13 @@ async function fetchOnce(
   if (isContinued || (!isIntact && corruptCopies.size > 1)) countRepair(context, 'fetch-backend')
   if (!isContinued) {
     log.warn('discarding a fetched backend that is corrupt or too old', fields)
+    outcome.spooled?.discard()
     await promisedVoid((done) => engines.destroy(name, done))
     return !isIntact && corruptCopies.size === 1 && wal.kind === 'intact' ? wal : 'failed'
   }
   if (index >= wal.record.index) await recordSnapshot(context, wal, outcome.snapshot, outcome.term)
   else await installWithoutSnapshot(context, wal, name)
+  outcome.spooled?.discard()
   mark('recovery/backend-fetched')
   log.info('fetched and verified a backend', fields)
   return 'repaired'

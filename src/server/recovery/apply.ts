@@ -15,10 +15,11 @@ import type { Log } from '../../ports/log.js'
 import type { Passwords } from '../../ports/passwords.js'
 import { UNUSED_RANGE } from '../../store/backend/buckets.js'
 import { promisedVoid } from '../../store/backend/promised.js'
+import type { LargeSnapshot } from '../../store/snapshot/snapshot-file.js'
 import type { SnapshotFiles } from '../../store/snapshot/snapshot-files.js'
 import { Wal } from '../../store/wal/wal.js'
 import type { WalOptions } from '../../store/wal/wal-options.js'
-import { ConfState, type Entry, type HardState, type Snapshot } from '../../wire/raftpb.js'
+import { ConfState, type Entry, type HardState } from '../../wire/raftpb.js'
 import { adoptReceivedDatabase, readV2State } from '../datadir/etcd-database-file.js'
 import { recordStoreFormat } from '../datadir/format-version.js'
 import { importEtcdDatabase } from '../datadir/import-database.js'
@@ -115,7 +116,7 @@ export async function openBackend(
   return engine
 }
 
-function saveSnapshotFile(context: Context, snapshot: Snapshot): Promise<unknown> {
+function saveSnapshotFile(context: Context, snapshot: LargeSnapshot): Promise<unknown> {
   makeDurableDirectory(context.disk, memberPath(context, 'snap'))
   return promisedVoid((done) => context.snapshots.save(snapshot, done))
 }
@@ -197,7 +198,7 @@ async function snapshotBackend(
 export async function recordSnapshot(
   context: Context,
   found: IntactWal,
-  snapshot: Snapshot,
+  snapshot: LargeSnapshot,
   termMin: Term,
 ): Promise<void> {
   await saveSnapshotFile(context, snapshot)

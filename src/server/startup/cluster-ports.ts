@@ -30,6 +30,7 @@ export function clusterPorts(context: StartupContext, engines: LevelEngines): Cl
             ...context,
             engines,
             scheduler: context.timers,
+            snapshotFiles: context.snapshots,
             stageDatabase: databaseStage(engines, join(dataDir, 'member', 'snap')),
             createNetwork: (events) => createTransport(context, start, { events, history }),
           },

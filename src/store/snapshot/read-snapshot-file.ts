@@ -23,26 +23,40 @@ const METADATA_BYTES_MAX = 1024 ** 2
 export function readSnapshotFile(disk: ReadableDisk, path: string): LargeSnapshot {
   const fileBytes = disk.stat(path)?.bytes ?? 0
   if (fileBytes <= chunkBytesMax()) return decodeSnapshotFile(disk.read(path))
-  const readAt = (offset: number, target: Uint8Array): Uint8Array => {
-    if (disk.readInto(path, offset, target) < target.length) throw new SnapshotError('UNREADABLE')
-    return target
-  }
-  const start = readAt(0, new Uint8Array(Math.min(HEADER_BYTES_MAX, fileBytes)))
+  const start = readAt(disk, path, 0, new Uint8Array(Math.min(HEADER_BYTES_MAX, fileBytes)))
   const { crc: expected, before, dataStart, dataBytes, end } = decodeSnapshotHeader(start)
   const dataEnd = dataStart + dataBytes
   if (end !== fileBytes || dataEnd > end || end - dataEnd > METADATA_BYTES_MAX)
     throw new SnapshotError('UNREADABLE')
-  function* stored(): Generator<Uint8Array, void, void> {
-    const buffer = new Uint8Array(chunkBytesMax())
-    for (let at = dataStart; at < dataEnd; at += buffer.length)
-      yield readAt(at, buffer.subarray(0, dataEnd - at))
-  }
   let crc = 0
-  for (const chunk of stored()) crc = crc32c(chunk, 0, chunk.length, crc)
-  const data: ChunkedBytes = { length: dataBytes, crc, chunks: () => verified(stored(), crc) }
-  const after = readAt(dataEnd, new Uint8Array(end - dataEnd))
+  for (const chunk of stored(disk, path, dataStart, dataEnd))
+    crc = crc32c(chunk, 0, chunk.length, crc)
+  const data = bytesInFile(disk, path, { start: dataStart, length: dataBytes, crc })
+  const after = readAt(disk, path, dataEnd, new Uint8Array(end - dataEnd))
   if (fileCrc(before, data, after) !== expected) throw new SnapshotError('CRC_MISMATCH')
   return { data, metadata: decodeMetadata(after) }
+}
+
+/** A range of a file. Reading it throws SnapshotError or DiskError. */
+export const bytesInFile = (
+  disk: ReadableDisk,
+  path: string,
+  { start, length, crc }: Readonly<{ start: number; length: number; crc: number }>,
+): ChunkedBytes => ({
+  length,
+  crc,
+  chunks: () => verified(stored(disk, path, start, start + length), crc),
+})
+
+function readAt(disk: ReadableDisk, path: string, offset: number, target: Uint8Array): Uint8Array {
+  if (disk.readInto(path, offset, target) < target.length) throw new SnapshotError('UNREADABLE')
+  return target
+}
+
+function* stored(disk: ReadableDisk, path: string, start: number, end: number) {
+  const buffer = new Uint8Array(chunkBytesMax())
+  for (let at = start; at < end; at += buffer.length)
+    yield readAt(disk, path, at, buffer.subarray(0, end - at))
 }
 
 /** A disk may return other bytes than it did the first time. */

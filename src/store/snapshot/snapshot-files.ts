@@ -1,10 +1,13 @@
 import { isError } from '../../base/any-realm.js'
+import { crc32c } from '../../base/bytes/crc32c.js'
+import type { SpooledBytes } from '../../base/bytes/large-bytes.js'
 import type { LogIndex } from '../../base/ids.js'
 import { invariant } from '../../base/invariant.js'
 import type { Clock } from '../../ports/clock.js'
 import type { Disk, DiskDone, DiskError, DiskFile } from '../../ports/disk.js'
 import type { Log } from '../../ports/log.js'
 import type { Snapshot } from '../../wire/raftpb.js'
+import { bytesInFile } from './read-snapshot-file.js'
 import { decodeSnapshotFile, type LargeSnapshot, snapshotFileParts } from './snapshot-file.js'
 import { parseDatabaseName, parseSnapshotName, snapshotName } from './snapshot-name.js'
 import type { SpareSnapshot } from './spare-snapshot.js'
@@ -37,6 +40,7 @@ export class SnapshotFiles {
   readonly #log: Log | undefined
   readonly #observer: SnapshotFileObserver | undefined
   readonly #spare: SpareSnapshot | undefined
+  #spoolCount = 0
   #isSaving = false
   #onIdle: (() => void) | undefined
 
@@ -109,6 +113,36 @@ export class SnapshotFiles {
     })
   }
 
+  /**
+   * Writes the data of a received snapshot to a temporary file, which is not durable. Leaves no
+   * file if it rejects.
+   */
+  async spool(chunks: AsyncIterable<Uint8Array>): Promise<SpooledBytes> {
+    const disk = this.#disk
+    const path = this.#path(`tmp.received.${++this.#spoolCount}`)
+    const discard = (): void => this.#removeUnfinished(path, 'discard')
+    let [length, crc] = [0, 0]
+    // A member that repairs itself may have lost the directory.
+    disk.makeDirectory(this.#directory)
+    const file = disk.open(path, { create: true, isDurable: false, isLazy: true })
+    try {
+      try {
+        for await (const chunk of chunks) {
+          const failure = await new Promise((done) => file.write(chunk, length, done))
+          if (failure !== undefined) throw failure
+          length += chunk.length
+          crc = crc32c(chunk, 0, chunk.length, crc)
+        }
+      } finally {
+        file.close()
+      }
+    } catch (error) {
+      discard()
+      throw error
+    }
+    return { ...bytesInFile(disk, path, { start: 0, length, crc }), discard }
+  }
+
   /** Resolves once no save is in flight. A shutdown must leave no write pending. */
   close(): Promise<void> {
     return new Promise((resolve) => {
@@ -176,9 +210,9 @@ export class SnapshotFiles {
     return removed
   }
 
-  #removeUnfinished(path: string): void {
+  #removeUnfinished(path: string, how: 'discard' | 'remove' = 'remove'): void {
     try {
-      if (this.#disk.stat(path) !== undefined) this.#disk.remove(path)
+      if (this.#disk.stat(path) !== undefined) this.#disk[how](path)
     } catch (error) {
       this.#log?.warn('failed to remove an unfinished snap file', {
         path,

@@ -49,6 +49,28 @@ test('a snapshot has the contents of the moment at which the store was frozen', 
   expect([data.length, Buffer.concat(chunks).equals(expected)]).toEqual([expected.length, true])
 })
 
+test.each([0, 1, 600])('%i changes between the slices of the copy do not reach it', (count) => {
+  const store = new V2Store()
+  const pathOf = (at: number): string => `/1/${at % 50}/${at}`
+  const keyCount = 40_000
+  for (let at = 0; at < keyCount; at++) store.set(file(pathOf(at), 'old'))
+  const expected = store.saveNoCopy()
+  const frozen = store.freeze()
+  // From the end, which the copy reaches last.
+  let at = keyCount
+  const change = (): void => {
+    store.update({ ...file(pathOf(--at), 'new'), expirationNs: 2n ** 61n })
+    store.set(file(pathOf(at), 'newer'))
+    store.delete({ path: pathOf(--at), nowMs: 0, isDirectory: false, isRecursive: false })
+    store.set(file(`${pathOf(at)}/below`, 'added'))
+  }
+  store.delete({ path: '/1/48', nowMs: 0, isDirectory: true, isRecursive: true })
+  const data = run(frozen.encode(), (slice) => {
+    if (slice < 8) for (let done = 0; done < count; done++) change()
+  })
+  expect(Buffer.compare(wholeBytes(data), expected)).toBe(0)
+})
+
 test('the children of a directory are in the order of their bytes', () => {
   const { Root } = JSON.parse(Buffer.from(largeStore().saveNoCopy()).toString())
   const names = Object.keys(Root.Children['1'].Children.flat.Children)

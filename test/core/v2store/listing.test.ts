@@ -107,9 +107,10 @@ test('a listing reports the old state that it keeps, until it is closed', () => 
   const store = largeStore('')
   const listing = open(store, { path: '/1/d', nowMs: 0, isRecursive: true, isSorted: false })
   let bytes = 0
-  listing?.preserve((retained) => {
+  const onRetained = (retained: number): void => {
     bytes += retained
-  })
+  }
+  listing?.preserve(onRetained)
   const retainedBy = (change: () => void): number => {
     bytes = 0
     change()
@@ -118,10 +119,15 @@ test('a listing reports the old state that it keeps, until it is closed', () => 
   expect(retainedBy(() => set(store, '/d2'))).toBe(0)
   expect(retainedBy(() => set(store, '/d/1'))).toBeGreaterThan(0)
   expect(retainedBy(() => set(store, '/d/1'))).toBe(0)
-  expect(retainedBy(() => store.retire())).toBeGreaterThan(LARGE * 100)
   expect(retainedBy(() => removeAll(store, '/d'))).toBeGreaterThan(LARGE * 100)
   listing?.close()
-  expect(retainedBy(() => store.retire())).toBe(0)
+  expect(retainedBy(() => store.discard())).toBe(0)
+
+  const replaced = largeStore('')
+  open(replaced, { path: '/1/d', nowMs: 0, isRecursive: true, isSorted: false })?.preserve(
+    onRetained,
+  )
+  expect(retainedBy(() => replaced.discard())).toBeGreaterThan(LARGE * 100)
 })
 
 test('deleting a large directory notifies the watchers of its nodes, and ends their TTLs', () => {

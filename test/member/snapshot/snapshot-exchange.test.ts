@@ -26,6 +26,10 @@ function exchangeThat({ fails, storeIndex = 5 }: { fails?: Failing; storeIndex?:
     Snapshot.create({ metadata: { index: logIndex(index) } as never })
   const snapshots = {
     savedIndex: logIndex(0),
+    suspend: (done: () => void) => done(),
+    resume: (index: number) => {
+      snapshots.savedIndex = logIndex(index)
+    },
     capture: (index: number): CapturedSnapshot => ({
       v2: new V2Store().freeze(),
       metadata: snapshotAt(index).metadata,

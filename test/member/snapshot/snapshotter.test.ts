@@ -213,10 +213,7 @@ describe('Snapshotter', () => {
     expect(flushes).toHaveLength(2)
   })
 
-  test.each([
-    ['is saved', 0, ['write commit', 'save 3']],
-    ['is dropped if a received one has overtaken it', 5, []],
-  ])('a snapshot that is encoded over several iterations %s', (_, receivedIndex, expected) => {
+  test('a received snapshot waits for a save in flight, and no save starts meanwhile', () => {
     const tasks: (() => void)[] = []
     const scheduler = { soon: (task: () => void) => tasks.push(task) }
     const options = { snapshotCount: 1, catchUpEntries: 5 }
@@ -225,11 +222,14 @@ describe('Snapshotter', () => {
     flushes[0]?.()
     keeper.maybeSave(grow(6), false)
     expect(story).toEqual(['flush and sync'])
-    keeper.savedIndex = logIndex(receivedIndex)
+    keeper.suspend(() => story.push('install'))
     tasks[0]?.()
-    expect(story.slice(1)).toEqual(expected)
+    expect(story.slice(1)).toEqual(['write commit', 'save 3'])
     saves[0]?.()
-    keeper.maybeSave(grow(7), false)
+    keeper.maybeSave(grow(7), true)
+    expect([story.at(-1), flushes.length]).toEqual(['install', 1])
+    keeper.resume(logIndex(7))
+    keeper.maybeSave(grow(9), false)
     expect(flushes).toHaveLength(2)
   })
 

@@ -1,6 +1,9 @@
 /** Several transports in one process, each with an HTTP server on a free port of its own. */
+
 import { createServer, type Server } from 'node:http'
 import type { AddressInfo } from 'node:net'
+import { buffer } from 'node:stream/consumers'
+import type { SpooledBytes } from '../../../src/base/bytes/large-bytes.js'
 import { clusterId, type MemberId, memberId } from '../../../src/base/ids.js'
 import type {
   PeerObserver,
@@ -50,6 +53,7 @@ export class MemoryEvents implements PeerEvents {
   readonly refusals: MemberId[] = []
   readonly snapshots: ['finish' | 'failure', MemberId][] = []
   readonly removed = new Set<MemberId>()
+  readonly spooled: Uint8Array[] = []
   removals = 0
   onDeliver: (message: Message) => void = () => undefined
   onSnapshot: (message: Message, body: AsyncIterable<Uint8Array>) => Promise<void> = async () => {
@@ -79,6 +83,11 @@ export class MemoryEvents implements PeerEvents {
   }
   receiveSnapshot(message: Message, body: AsyncIterable<Uint8Array>): Promise<void> {
     return this.onSnapshot(message, body)
+  }
+  async spoolSnapshotData(chunks: AsyncIterable<Uint8Array>): Promise<SpooledBytes> {
+    const bytes = await buffer(chunks)
+    this.spooled.push(bytes)
+    return { length: bytes.length, crc: 0, chunks: () => [bytes], discard: () => undefined }
   }
 }
 

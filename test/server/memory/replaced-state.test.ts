@@ -1,11 +1,13 @@
-// Goal: a member frees the state that a received snapshot or a self-repair has replaced.
+// Goal: a member frees the state that a received snapshot or a self-repair has replaced, and serves
+// no request from the discarded state in the meantime.
 // Method: members in this process, with long-lived calls of every kind. Weak references to the parts
 // of the old state must be empty after a garbage collection.
 
+import { once } from 'node:events'
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { afterEach, beforeEach, expect, test, vi } from 'vitest'
+import { afterEach, beforeEach, expect, onTestFinished, test, vi } from 'vitest'
 import { leaseId } from '../../../src/base/ids.js'
 import { METHODS } from '../../../src/client/methods.js'
 import { SimpleClient } from '../../../src/client/simple-client.js'
@@ -13,7 +15,9 @@ import { tenantChange, tenantRole } from '../../../src/core/auth/tenant-role.js'
 import { collectGarbage } from '../../../src/runtime/garbage-collection.js'
 import type { Etcd, EtcdOptions } from '../../../src/server/etcd.js'
 import { EtcdServer } from '../../../src/server/etcd-server.js'
+import { Backend } from '../../../src/store/backend/backend.js'
 import { CallsRequest, CallsResponse } from '../../../src/wire/capturepb.js'
+import { WatchCreateRequest } from '../../../src/wire/rpc.js'
 import { Members } from '../../crash/corruption/members.js'
 import { eventually } from '../../support/until.js'
 
@@ -151,6 +155,70 @@ test.each([false, true])('received snapshots free the old state (auth: %s)', asy
     expect((await changes.next()).value).toMatchObject({ value: round })
     v2Watch.abort()
   }
+})
+
+/** Lets the member receive a snapshot, and holds it after it has discarded its old state. */
+async function holdInstallation(server: EtcdServer, writer: SimpleClient) {
+  const { v2 } = server.member.state
+  const released = new AbortController()
+  const { restoreRows } = Backend.prototype
+  vi.spyOn(Backend.prototype, 'restoreRows').mockImplementationOnce(function (
+    this: Backend,
+    ...given
+  ) {
+    void once(released.signal, 'abort').then(() => restoreRows.apply(this, given))
+  })
+  const installed = catchUpBySnapshot(server, writer)
+  onTestFinished(() => released.abort())
+  await eventually(() => expect(v2.isDiscarded).toBe(true))
+  return () => {
+    released.abort()
+    return installed
+  }
+}
+
+test.each([false, true])('v2 requests wait for the new state (auth: %s)', async (hasAuth) => {
+  const { member, server, writer } = await startCluster(false)
+  const ask = async (path: string, init: RequestInit = {}): Promise<number> => {
+    const response = await fetch(`${member.clientUrl}/v2/${path}`, init)
+    await response.arrayBuffer()
+    return response.status
+  }
+  // Large enough for the snapshot's data to go through a file.
+  const body = new URLSearchParams({ value: 'v'.repeat(1_200_000) })
+  await ask('keys/large', { method: 'PUT', body })
+  if (hasAuth) await ask('auth/enable', { method: 'PUT' })
+  const release = await holdInstallation(server, writer)
+  const linearize = vi.spyOn(server.member, 'linearize')
+  const headers = { authorization: `Basic ${btoa('root:secret')}` }
+  const statuses = Promise.all([
+    ask('keys/large', { headers }),
+    ask('keys/large'),
+    ask('auth/users'),
+  ])
+  await eventually(() => expect(linearize.mock.calls.length).toBeGreaterThanOrEqual(3))
+  await release()
+  expect(await statuses).toEqual(hasAuth ? [200, 401, 401] : [200, 200, 200])
+})
+
+test('open streams fail as retryable while the member has no users', async () => {
+  const { server, remote, writer } = await startCluster(true)
+  const { signal } = ending
+  const { ID } = await remote.rpc.call(METHODS.leaseGrant, { TTL: LONG_TTL })
+  const createRequest = WatchCreateRequest.create({ key: Buffer.from('watched') })
+  const renewals = remote.rpc.stream(METHODS.leaseKeepAlive, { signal })
+  const watches = remote.rpc.stream(METHODS.watch, { signal })
+  const exchanges = [
+    () => renewals.send({ ID }).then(() => renewals.responses.next()),
+    () => watches.send({ createRequest }).then(() => watches.responses.next()),
+  ]
+  for (const exchange of exchanges) await exchange()
+  const release = await holdInstallation(server, writer)
+  for (const exchange of exchanges) await expect(exchange()).rejects.toThrow('server stopped')
+  // A certificate identifies its user without the user's account.
+  const renewal = { operation: 'leaseKeepAlive', request: { ID: leaseId(ID) } } as const
+  expect(server.member.authorize({ username: 'other', authRevision: 99 }, renewal)).toBe('STOPPED')
+  await release()
 })
 
 async function readSnapshot({ rpc }: SimpleClient): Promise<void> {

@@ -179,8 +179,10 @@ class PeerProcess implements Listener {
       },
       isRemoved: (id) => events.isRemoved(id),
       isMember: (id) => events.isMember(id),
-      receiveSnapshot: (message, body) =>
-        this.#hasExited ? never() : events.receiveSnapshot(message, this.#incomingBody(body)),
+      receiveSnapshot: (message, body, data) =>
+        this.#hasExited ? never() : events.receiveSnapshot(message, this.#incomingBody(body), data),
+      spoolSnapshotData: (chunks) =>
+        this.#hasExited ? never() : events.spoolSnapshotData(this.#incomingBody(chunks)),
     }
   }
 

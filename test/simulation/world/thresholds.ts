@@ -52,6 +52,7 @@ const CHOICES: Readonly<Record<ThresholdName, readonly number[]>> = {
   'txn/slice-keys': KEYS,
   'txn/step-keys': KEYS,
   'v2/expiry-step-nodes': [1],
+  'v2/walk-slice-nodes': [1, 7],
   'wal/batch-bytes': [16, 256],
   'wal/bulk-bytes': [100, 1000],
   'wal/large-batch-bytes': BYTES,

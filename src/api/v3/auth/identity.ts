@@ -42,6 +42,7 @@ export function accessByIdentity(options: IdentityOptions): Access {
   return {
     ...accessByMemberRules(member),
     authenticate: (call) => {
+      if (member.auth.isUnavailable) return 'STOPPED'
       // As in etcd, a certificate names the caller even while authentication is disabled, because
       // it may be enabled by the time the request is applied.
       const token = member.auth.isEnabled ? tokenOf(call) : undefined

@@ -27,6 +27,7 @@ export class StreamUser {
   /** Why the stream has lost its user, if it has and authentication is enabled. */
   check(): ErrorCode | undefined {
     const { auth } = this.#member
+    if (auth.isUnavailable) return 'STOPPED'
     if (this.#passwordHash !== undefined && this.#account?.isDeleted === false) {
       const hash = auth.accountOf(this.name)?.passwordHash
       this.#isPasswordChanged ||= hash !== undefined && hash !== this.#passwordHash

@@ -101,7 +101,8 @@ function checkPassword(
     return
   }
   const user = member.auth.user(name)
-  if (user === undefined) {
+  if (member.auth.isUnavailable) done('STOPPED')
+  else if (user === undefined) {
     const onHashed = ({ kind }: HashOutcome): void =>
       done(kind === 'hash' ? 'AUTH_FAILED' : FAILURES[kind])
     passwords.hash(ANY_PASSWORD, onHashed, caller)

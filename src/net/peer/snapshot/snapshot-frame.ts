@@ -12,7 +12,7 @@ import { writeU64 } from '../frames/frame-encoder.js'
 import { MessageFrameEncoder } from '../frames/message-frames.js'
 
 /** Tags of `Message.snapshot` and `Snapshot.data`. */
-const [SNAPSHOT_TAG, DATA_TAG] = [0x4a, 0x0a]
+export const [SNAPSHOT_TAG, DATA_TAG] = [0x4a, 0x0a]
 const NO_BYTES = new Uint8Array(0)
 
 /**

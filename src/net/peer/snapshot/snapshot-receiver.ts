@@ -4,16 +4,14 @@ import { goDuration } from '../../../base/format/go-duration.js'
 import { humanSize } from '../../../base/format/human-size.js'
 import { idToHex } from '../../../base/ids.js'
 import { unmapIpv4 } from '../../../base/net/unmap-ipv4.js'
+import { isNoSpace } from '../../../base/no-space.js'
 import type { Message } from '../../../wire/raftpb.js'
 import { sendPeerMessage, sendPeerText } from '../../http1/response/peer-response.js'
 import { sendEmptyResponse } from '../../http1/response/send.js'
 import type { PeerContext } from '../context/peer-context.js'
-import { SNAPSHOT_MESSAGE_BYTES_MAX } from '../context/peer-limits.js'
-import { readU64, StreamFormatError } from '../frames/frame-decoder.js'
-import { decodeMessage } from '../frames/message-frames.js'
 import { admit } from '../protocol/message-gate.js'
+import { readSnapshotFrame, type SnapshotFrame } from './read-snapshot-frame.js'
 
-const LENGTH_BYTES = 8
 const STOPPED = 'failed to process raft message (raft: stopped)'
 
 /** The status and body of the response to a rejected upload. */
@@ -57,8 +55,7 @@ export class SnapshotReceiver {
     }
     this.#running++
     try {
-      const { message, rest } = await this.#readMessage(chunks, request)
-      await this.#saveAndDeliver(message, rest, chunks)
+      await this.#saveAndDeliver(await this.#readFrame(chunks, request), chunks)
       sendEmptyResponse(response, 204)
       this.#discardRest(request)
     } catch (error) {
@@ -90,48 +87,38 @@ export class SnapshotReceiver {
     return { next }
   }
 
-  async #readMessage(
+  async #readFrame(
     chunks: AsyncIterator<Uint8Array>,
     request: IncomingMessage,
-  ): Promise<{ message: Message; rest: Uint8Array }> {
+  ): Promise<SnapshotFrame> {
     try {
-      let rest: Uint8Array = new Uint8Array(0)
-      const read = async (count: number): Promise<Uint8Array> => {
-        // One allocation, whose pages take memory only as the bytes arrive.
-        const bytes = new Uint8Array(count)
-        for (let at = 0; ; ) {
-          const part = rest.subarray(0, count - at)
-          bytes.set(part, at)
-          at += part.length
-          rest = rest.subarray(part.length)
-          if (at === count) return bytes
-          const next = await chunks.next()
-          if (next.done === true) throw new StreamFormatError('unexpected EOF')
-          rest = next.value
-        }
-      }
-      const length = readU64(await read(LENGTH_BYTES), 0)
-      if (length > SNAPSHOT_MESSAGE_BYTES_MAX)
-        throw new StreamFormatError('rafthttp: error limit exceeded')
-      const message = decodeMessage(await read(length))
-      this.#context.observer?.received(message.from, length)
-      return { message, rest }
+      const frame = await readSnapshotFrame(chunks, this.#context.events)
+      this.#context.observer?.received(frame.message.from, frame.frameBytes)
+      return frame
     } catch (error) {
       this.#context.observer?.receiveFailed(unmapIpv4(request.socket.remoteAddress ?? ''))
       const text = failureText(error)
+      if (isNoSpace(error)) throw new Rejection(500, `failed to save KV snapshot (${text})`)
       throw new Rejection(400, `failed to decode raft message (${text})`)
     }
   }
 
   async #saveAndDeliver(
-    message: Message,
-    rest: Uint8Array,
+    { message, data, rest }: SnapshotFrame,
     chunks: AsyncIterator<Uint8Array>,
   ): Promise<void> {
     const { log, idText, clock, observer, events } = this.#context
-    if (message.type !== 'MsgSnap') throw new Rejection(400, 'wrong raft message type')
-    // etcd checks after the body. Checking first avoids storing the data of a rejected sender.
-    this.#check(message)
+    const discardData = (error: unknown): never => {
+      data?.discard()
+      throw error
+    }
+    try {
+      if (message.type !== 'MsgSnap') throw new Rejection(400, 'wrong raft message type')
+      // etcd checks after the body. Checking first avoids storing the body of a rejected sender.
+      this.#check(message)
+    } catch (error) {
+      discardData(error)
+    }
     const startMs = clock.monotonicMs()
     const fields = {
       'local-member-id': idText,
@@ -154,7 +141,7 @@ export class SnapshotReceiver {
       observer?.snapshotReceiveEnded(message.from, outcome, seconds)
     }
     try {
-      await events.receiveSnapshot(message, body())
+      await events.receiveSnapshot(message, body(), data).catch(discardData)
       observer?.received(message.from, bytes)
       log.info('received and saved database snapshot', {
         ...fields,

@@ -125,7 +125,8 @@ describe('a snapshot', () => {
     one.transport.sendSnapshot(toTwo, new CountedBody(2), data)
     await until(() => two.events.delivered.length === 1)
     const sent = Message.encode(withData(toTwo, data))
-    expect(Buffer.compare(Message.encode(two.events.delivered[0] as Message), sent)).toBe(0)
+    const received = withData(two.events.delivered[0] as Message, Buffer.concat(two.events.spooled))
+    expect(Buffer.compare(Message.encode(received), sent)).toBe(0)
     expect(
       Buffer.concat([...snapshotFrame(toTwo, data)])
         .subarray(8)
