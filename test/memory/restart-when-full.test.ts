@@ -2,7 +2,8 @@
 // Method: in a cgroup, fill a member with one shape of data until it rejects writes. Restart it
 // after SIGKILL and after SIGTERM. After each restart, a learner with the same limit receives the
 // state as a snapshot: first while it is empty, and then while it holds an older copy of the state.
-// FULL_MEBIBYTES sets the limit, and FULL_SHAPES a list of shapes, or `all`.
+// FULL_MEBIBYTES sets the limit, FULL_SHAPES a list of shapes or `all`, and FULL_PADDING=0 makes the
+// items as small and as many as they usually are.
 import { expect, onTestFinished, test } from 'vitest'
 import { METHODS } from '../../src/client/methods.js'
 import { connect, type SimpleClient } from '../../src/client/simple-client.js'
@@ -15,7 +16,9 @@ import { sampled } from '../support/sampled.js'
 import { type FillStep, SHAPES, type Shape } from './support/data-shapes.js'
 import { MemoryGroup, whyNoMemoryGroup } from './support/memory-group.js'
 
-const MEBIBYTES = Number(process.env.FULL_MEBIBYTES ?? 160)
+const MEBIBYTES = Number(process.env.FULL_MEBIBYTES ?? 512)
+/** Longer keys, values and names fill the member sooner. */
+const PADDING = Number(process.env.FULL_PADDING ?? 2000)
 const WRITERS = 3
 /** The member is full when it has rejected all writes for this long, ms. */
 const FULL_AFTER_MS = 2000
@@ -29,20 +32,9 @@ const environment = {
   MALLOC_MMAP_THRESHOLD_: '131072',
   NODE_OPTIONS: `--max-old-space-size=${MEBIBYTES / 2}`,
 }
-/**
- * A known gap: a member still serves from these while it builds a snapshot's state. It may run out
- * of memory once, and must then install the snapshot at its next start.
- */
-const HELD_TWICE: readonly Shape[] = ['v2', 'users']
-/**
- * A known gap: under a limit below 256 MiB, installing a snapshot can take all of the headroom.
- * The learner's container then exceeds its `--memory-limit` by this much, MiB: half of what the
- * manual advises.
- */
-const LEARNER_EXTRA_MEBIBYTES = MEBIBYTES < 256 ? 8 : 0
 
 function chosenShapes(names = process.env.FULL_SHAPES): readonly Shape[] {
-  if (names === undefined) return sampled(['leased', 'lease-per-key'])
+  if (names === undefined) return sampled(['leased', 'lease-per-key', 'v2', 'users'])
   return (names === 'all' ? Object.keys(SHAPES) : names.split(',')) as Shape[]
 }
 
@@ -52,7 +44,7 @@ async function fill(client: SimpleClient, url: string, addData: FillStep): Promi
   const write = async (): Promise<void> => {
     while (Date.now() - rejectedSinceMs < FULL_AFTER_MS) {
       try {
-        await addData(client, step++, url)
+        await addData({ client, url, padding: PADDING }, step++)
         rejectedSinceMs = Number.POSITIVE_INFINITY
       } catch (error) {
         if (!String(error).includes('too many requests')) throw error
@@ -64,18 +56,13 @@ async function fill(client: SimpleClient, url: string, addData: FillStep): Promi
   await Promise.all(Array.from({ length: WRITERS }, write))
 }
 
-/** Runs `action`, and waits until the member logs the message once more. False if it exits. */
-async function logsOrExits(member: MemberProcess, message: string, action?: () => unknown) {
+/** Runs `action`, and waits until the member logs the message once more. Fails if it exits. */
+async function untilLogged(member: MemberProcess, message: string, action?: () => unknown) {
   const start = member.log().length
   await action?.()
   const isLogged = (): boolean => member.log().includes(message, start)
   await until(message, () => isLogged() || !member.isRunning, START_MS)
-  return isLogged() && member.isRunning
-}
-
-async function untilLogged(member: MemberProcess, message: string, action?: () => unknown) {
-  const isLogged = await logsOrExits(member, message, action)
-  expect(isLogged, `${member.name} runs, and logs "${message}"`).toBe(true)
+  expect(isLogged() && member.isRunning, `${member.name} runs, and logs "${message}"`).toBe(true)
 }
 
 /** What a restart and a snapshot must preserve. */
@@ -96,11 +83,9 @@ describeWith(['daemon'], `a full member of ${MEBIBYTES} MiB`, () => {
     async (shape) => {
       const groups: MemoryGroup[] = []
       const adapt = async (plan: MemberOptions): Promise<MemberOptions> => {
-        const extra = groups.length === 0 ? 0 : LEARNER_EXTRA_MEBIBYTES
-        const group = new MemoryGroup(`full-${plan.name}`, (MEBIBYTES + extra) * 1024 ** 2)
+        const group = new MemoryGroup(`full-${plan.name}`, MEBIBYTES * 1024 ** 2)
         groups.push(group)
-        const limit = extra === 0 ? {} : { ETCD_MEMORY_LIMIT: `${MEBIBYTES}MiB` }
-        return { ...plan, environment: { ...environment, ...limit }, within: group.within }
+        return { ...plan, environment, within: group.within }
       }
       const started = await Cluster.start({ name: 'full', kinds: ['ours'], flags: FLAGS, adapt })
       cluster = started
@@ -133,14 +118,9 @@ describeWith(['daemon'], `a full member of ${MEBIBYTES} MiB`, () => {
 
       await learner.stop()
       await restartLeader('stop')
-      const isApplied = await logsOrExits(learner, 'applied snapshot', () => learner.start())
-      const hasExited = !isApplied && HELD_TWICE.includes(shape)
-      if (hasExited)
-        await untilLogged(learner, 'ready to serve client requests', () => learner.start())
-      expect(isApplied || hasExited, 'the learner survives the snapshot').toBe(true)
+      await untilLogged(learner, 'applied snapshot', () => learner.start())
       expect(await contentOf(learner)).toEqual(content)
-      expect(groups[0]?.killedCount).toBe(0)
-      expect(groups[1]?.killedCount).toBeLessThanOrEqual(hasExited ? 1 : 0)
+      expect(groups.map(({ killedCount }) => killedCount)).toEqual([0, 0])
     },
   )
 })

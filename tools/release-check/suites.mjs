@@ -256,7 +256,7 @@ const OPTIONAL = [
     minutes: 20,
     files: ['test/memory/restart-when-full'],
     needs: MEMORY_CGROUP,
-    command: `export MEMORY_CGROUP=required
+    command: `export MEMORY_CGROUP=required FULL_PADDING=0
       FULL_MEBIBYTES=512 FULL_SHAPES=all ${fullRestarts} &&
       FULL_MEBIBYTES=1024 FULL_SHAPES=leased ${fullRestarts}`,
   },
