@@ -33,7 +33,7 @@ interface BroadcastOptions {
   readonly nextRevision: number
   /** Its user must have permission to read the keys. */
   readonly caller: Caller
-  /** Called after a response was delivered to all receivers. `from` was `nextRevision` before it. */
+  /** All receivers have got a response. `from` was `nextRevision` before that response. */
   readonly onResponse: (broadcast: WatchBroadcast, from: number) => void
   /** The watch has ended. `unaffected` are the receivers that need another upstream watch. */
   readonly onEnd: (broadcast: WatchBroadcast, unaffected: Receiver[]) => void
