@@ -1,5 +1,5 @@
-import { type ByteString, fromText } from '../byte-string.js'
-import { nameOfKey } from './key-name.js'
+import { type ByteString, fromText, toText } from '../byte-string.js'
+import { CHARACTER, escaped, keyOfName, nameOfKey } from './key-name.js'
 
 /** The scopes of a search. */
 export const SEARCH_SCOPES = ['names', 'values'] as const
@@ -22,13 +22,26 @@ const BYTES_BEFORE = 30
 const BYTES_AFTER = 60
 
 /**
- * Case-insensitive substring search. It compares bytes, so it also works on binary values. A few
- * non-ASCII characters can produce false matches.
+ * Case-insensitive substring search, which returns a byte offset or -1. It compares bytes, so it
+ * also works on binary values. An escape such as `\xff` matches that byte, and also its own text.
  */
 export function matcher(searched: string): (bytes: ByteString) => number {
-  const wanted = fromText(searched).toLowerCase()
-  return (bytes) => bytes.toLowerCase().indexOf(wanted)
+  const readings = new Set([keyOfName(searched), fromText(searched)])
+  const pattern = new RegExp([...readings].map(inAnyCase).join('|'))
+  return (bytes) => bytes.search(pattern)
 }
+
+/** The source of a regular expression that matches these bytes with each letter in any case. */
+const inAnyCase = (bytes: ByteString): string =>
+  bytes.replace(CHARACTER, (character) => {
+    const text = toText(character) ?? ''
+    const upper = text.toUpperCase()
+    // The upper case of `ß` is two letters.
+    const cases = [text.toLowerCase(), upper, upper.toLowerCase()].filter(
+      (one) => [...one].length === 1,
+    )
+    return `(?:${[...new Set([character, ...cases.map(fromText)])].map(escaped).join('|')})`
+  })
 
 export function excerptAt(value: ByteString, at: number, length: number): string {
   const start = Math.max(0, at - BYTES_BEFORE)

@@ -7,11 +7,12 @@ const ESCAPE = /\\(?:x([0-9a-f]{2})|\\)/gi
 /** A backslash that needs no escaping: what follows it is printable and does not form an escape. */
 const LONE_BACKSLASH = /^\\(?!x[0-9a-f]{2})(?:[\x20-\x5b\x5d-\x7e]|$)/i
 /** One UTF-8 character, or a byte that does not start one. */
-const CHARACTER =
+export const CHARACTER =
   // biome-ignore lint/suspicious/noControlCharactersInRegex: any byte can be in a key.
   /[\x00-\x7f]|[\xc2-\xdf][\x80-\xbf]|[\xe0-\xef][\x80-\xbf]{2}|[\xf0-\xf4][\x80-\xbf]{3}|[\s\S]/g
 
-const escaped = (bytes: ByteString): string =>
+/** Writes each byte as `\xff`. */
+export const escaped = (bytes: ByteString): string =>
   Array.from(bytes, (byte) => `\\x${byte.charCodeAt(0).toString(16).padStart(2, '0')}`).join('')
 
 /**

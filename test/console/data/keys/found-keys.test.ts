@@ -14,6 +14,15 @@ describe('a search', () => {
     expect(matcher('')('')).toBe(0)
   })
 
+  test('ignores the case of any letter, and finds bytes by their escapes', () => {
+    expect(matcher('über')(fromText('/ÜBER'))).toBe(1)
+    expect(matcher('ΟΔΌΣ')(fromText('οδόσ'))).toBe(0)
+    expect(matcher('\\xffa')('/\xffA')).toBe(1)
+    expect(matcher('\\xff')('printf \\xff')).toBe(7)
+    expect(matcher('\\xdf')('\xff')).toBe(-1)
+    expect(matcher('a.(')('ab(')).toBe(-1)
+  })
+
   test('shows an excerpt around the match, with ellipses', () => {
     const value = `${'a'.repeat(50)}needle${'b'.repeat(100)}`
     expect(excerptAt(value, 50, 6)).toBe(`…${'a'.repeat(30)}needle${'b'.repeat(60)}…`)
