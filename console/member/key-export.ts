@@ -7,6 +7,8 @@ import type { KeyValue } from './messages.js'
 
 /** This many chunks are merged into one Blob, because browsers keep large Blobs on disk. */
 const PARTS_JOINED = 64
+/** Control characters other than LF and tab, which spreadsheets and editors drop or convert. */
+const FRAGILE = /[^\P{Cc}\n\t]/u
 
 /** `JSON` is the lossless format of `etcdctl get -w json`. `CSV` is for spreadsheets. */
 export type ExportFormat = 'CSV' | 'JSON'
@@ -41,10 +43,11 @@ function jsonOf({ key, value, ...numbers }: KeyValue): string {
 
 function lineOf({ key, value = '', lease, ...numbers }: KeyValue): string {
   const text = toText(fromBase64(value))
+  const isText = text !== undefined && !FRAGILE.test(text)
   return csvLine(
     nameOfKey(fromBase64(key)),
-    text ?? value,
-    text === undefined ? 'base64' : 'text',
+    isText ? text : value,
+    isText ? 'text' : 'base64',
     numbers.create_revision,
     numbers.mod_revision,
     numbers.version ?? '0',

@@ -80,9 +80,7 @@ function parseRows(text: string, separator: Separator, firstLine: number): CsvRo
       const source = text.slice(start, cursor)
       const cells = withoutLineEnding(data, source)
       if (error !== undefined) throw quoteError(error, line)
-      const isIndentedQuote = (cell: string): boolean =>
-        /^ +"/.test(cell) && `${separator}${source}`.includes(`${separator}${cell}`)
-      if (cells.some(isIndentedQuote))
+      if (cells.some((cell) => /^ +"/.test(cell)) && hasIndentedQuote(source, separator))
         throw new Error(`Line ${line} has a space between “${separator}” and a quote.`)
       if (cells.some((cell) => cell.trim() !== '')) rows.push({ line, cells })
       line += source.match(/\r\n|\n|\r/g)?.length ?? 0
@@ -90,6 +88,12 @@ function parseRows(text: string, separator: Separator, firstLine: number): CsvRo
     },
   })
   return rows
+}
+
+/** Whether a cell of this row starts with spaces and a quote, without being in quotes itself. */
+function hasIndentedQuote(row: string, separator: Separator): boolean {
+  const cellStart = new RegExp(`(?:^|${separator})(?:"[^"]*(?:""[^"]*)*"|( +"))`, 'g')
+  return [...row.matchAll(cellStart)].some(([, indented]) => indented !== undefined)
 }
 
 /** The parser leaves the CR of a CRLF in the last cell, unless that cell is quoted. */

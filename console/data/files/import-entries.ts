@@ -51,9 +51,7 @@ function readCsvImport(text: string): ImportFile<ParsedEntry> {
     columns.indexOf(name),
   )
   if (valueAt === undefined || valueAt < 0) throw new Error('Line 1 has no column “value”.')
-  // Windows editors convert all line breaks to CRLF, including those inside values.
-  const isAllCrlf = !/(^|[^\r])\n/.test(text)
-  let hasBreaks = false
+  let withCrlf = 0
   const entries = rows.map(({ line, cells }) => {
     const location = `Line ${line}`
     if (cells.length <= valueAt) throw new Error(`${location} has no value.`)
@@ -64,15 +62,14 @@ function readCsvImport(text: string): ImportFile<ParsedEntry> {
     if (encoding !== '' && encoding !== 'text') {
       throw new Error(`${location} has the encoding “${encoding}”. Use text or base64.`)
     }
-    hasBreaks ||= cell.includes('\r\n')
-    return { key, value: fromText(isAllCrlf ? cell.replaceAll('\r\n', '\n') : cell), location }
+    if (cell.includes('\r\n')) withCrlf++
+    return { key, value: fromText(cell), location }
   })
   const indented = entries.filter(({ key, value }) => key[0] === ' ' || value[0] === ' ').length
   const leased = rows.filter(({ cells }) => /[1-9a-f]/i.test(cells[leaseAt ?? -1] ?? '')).length
   const notes = [
-    hasBreaks &&
-      isAllCrlf &&
-      'Every line of the file ends with \\r\\n, so line breaks in values are imported as \\n.',
+    withCrlf > 0 &&
+      `In ${countOf(withCrlf, 'row')}, the value has Windows line breaks (\\r\\n), which are kept.`,
     isPadded &&
       'The header has a space after each separator, so such spaces were ignored in all rows. ' +
         'To keep a leading space, put the cell in quotes.',

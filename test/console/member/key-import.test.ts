@@ -1,6 +1,9 @@
 // Goal: an import is previewed against the cluster, round-trips an export, and overwrites nothing
 // that changed since the preview. Method: a small fake store.
+import fc from 'fast-check'
 import { expect, test } from 'vitest'
+import { fromBytes, fromText } from '../../../console/data/byte-string.js'
+import { decodeTextFile } from '../../../console/data/files/file-text.js'
 import { readImport } from '../../../console/data/files/import-entries.js'
 import { exportKeys } from '../../../console/member/key-export.js'
 import { planImport, runImport } from '../../../console/member/key-import.js'
@@ -28,6 +31,29 @@ test.each(['CSV', 'JSON'] as const)('an export as %s is imported byte for byte',
   await runImport(plan, options)
   expect(other.all()).toEqual(store.all())
   expect(await planImport(entries, options)).toMatchObject({ created: 0, changed: 0, same: 125 })
+})
+
+/** Random bytes are rarely text, so most strings are made of what CSV and key names interpret. */
+const SPECIAL = [...'\r\n\0\t ,;"\'=-\\{#ëa\ufeff\u2028', '\r\n', ', "', '\\x41', 'sep=']
+const bytes = fc.oneof(
+  { weight: 1, arbitrary: fc.uint8Array().map(fromBytes) },
+  {
+    weight: 3,
+    arbitrary: fc.array(fc.constantFrom(...SPECIAL)).map((parts) => fromText(parts.join(''))),
+  },
+)
+
+test.each(['CSV', 'JSON'] as const)('any keys survive an export as %s', (form) => {
+  const pairs = fc.array(fc.tuple(bytes.filter(Boolean), bytes), { maxLength: 4 })
+  const roundTrip = fc.asyncProperty(pairs, async (given) => {
+    const store = new SmallStore()
+    for (const [key, value] of given) store.set(key, value)
+    const file = await exportKeys({ calls: store.calls, signal, prefix: '', form, onProgress })
+    const text = decodeTextFile(new Uint8Array(await file.arrayBuffer()))
+    const { entries } = readImport(text, 'file')
+    expect(Object.fromEntries(entries.map(({ key, value }) => [key, value]))).toEqual(store.all())
+  })
+  return fc.assert(roundTrip, { numRuns: 1000 })
 })
 
 test('an import stops at the batch with a key that changed since the preview', async () => {

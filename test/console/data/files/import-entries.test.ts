@@ -23,7 +23,6 @@ describe('a CSV file', () => {
     ['in UTF-16 without a byte order mark', utf16(TABLE)],
     ['in big-endian UTF-16', utf16(`\ufeff${TABLE}`).swap16()],
     ['with Unix line breaks', TABLE.replaceAll('\r\n', '\n')],
-    ['with Windows line breaks, also in values', TABLE.replace(/\r?\n/g, '\r\n')],
     ['with mixed line breaks', 'key,value\r\napp/a,one\napp/ü,"two\nlines, ""quoted"""\r\n'],
     ['with CR line breaks', 'key,value\rapp/a,one\rapp/ü,"two\nlines, ""quoted"""\r'],
     ['without its last line break', TABLE.trimEnd()],
@@ -55,6 +54,19 @@ describe('a CSV file', () => {
   test('decodes base64 values where marked, and removes formula escapes', () => {
     const file = "key,value,encoding,lease\na\\xff,/wA=,base64,\n'=1,'=2,text,7\nb,/wA=,,\n"
     expect(entriesOf(file)).toEqual({ 'a\xff': '\xff\0', '=1': '=2', b: '/wA=' })
+  })
+
+  test('keeps the line breaks of a value, whatever ends its rows', () => {
+    // As version 1.2.0 exported these values.
+    const file = 'key,value,encoding\r\nn,"\0\0\r\n",text\r\nini,"[s]\r\nname=Zoë\r\n",text\r\n'
+    expect(entriesOf(file)).toEqual({ n: '\0\0\r\n', ini: fromText('[s]\r\nname=Zoë\r\n') })
+    expect(readImport(file, 'file').notes).toEqual([
+      'In 2 rows, the value has Windows line breaks (\\r\\n), which are kept.',
+    ])
+  })
+
+  test('may have a separator, a space and a quote inside a quoted cell', () => {
+    expect(entriesOf('key,value\n" """,", """\n')).toEqual({ ' "': ', "' })
   })
 
   test('may begin and end like JSON with a comment', () => {
