@@ -61,7 +61,11 @@ const UNITS = Object.entries({
 /** A limit without rounding, in a form that `limitsOf` reads; empty = no limit. */
 export function limitText({ limits }: Tenant, limit: TenantLimit): string {
   const value = limits[limit]
-  if (value === undefined || !isSizeLimit(limit)) return String(value ?? '')
-  const [unit, factor] = UNITS.find(([, size]) => value % size === 0) ?? ['B', 1]
-  return `${value / factor} ${unit}`
+  return value === undefined || !isSizeLimit(limit) ? String(value ?? '') : exactSizeText(value)
+}
+
+/** A size in the largest unit that divides it, which is how a limit was typed. */
+export function exactSizeText(bytes: number): string {
+  const [unit, factor] = UNITS.find(([, size]) => bytes % size === 0) ?? ['B', 1]
+  return `${bytes / factor} ${unit}`
 }

@@ -1,5 +1,6 @@
 import type { MemberMetrics } from '../../../src/diagnosis/member-metrics.js'
 import { countText, sizeText } from '../format-numbers.js'
+import { exactSizeText } from './tenant-form.js'
 
 const NAME = 'etcd_server_tenant'
 
@@ -28,17 +29,17 @@ export function tenantsOf(metrics: MemberMetrics): readonly TenantUsage[] {
   const names = metrics.samples(`${NAME}_keys`).map(({ labels }) => labels.tenant ?? '')
   return names.sort().map((name) => {
     let isNearLimit = false
-    const use = (part: string, textOf: (value: number) => string): string => {
+    const use = (part: string, textOf: (value: number) => string, limitOf = textOf): string => {
       const used = metric(part, name) ?? 0
       const limit = metric('limit', name, part)
       if (limit === undefined) return textOf(used)
       isNearLimit ||= used >= limit * NEAR
-      return `${textOf(used)} of ${textOf(limit)}`
+      return `${textOf(used)} of ${limitOf(limit)}`
     }
     return {
       name,
-      bytes: use('bytes', sizeText),
-      history: use('history_bytes', sizeText),
+      bytes: use('bytes', sizeText, exactSizeText),
+      history: use('history_bytes', sizeText, exactSizeText),
       keys: use('keys', countText),
       watches: use('watches', countText),
       refusals: countText(metric('refusals_total', name) ?? 0),

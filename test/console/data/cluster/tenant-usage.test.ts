@@ -8,7 +8,7 @@ test("reads each tenant's usage and limits", () => {
     'etcd_server_tenant_bytes{tenant="b"} 1048576',
     'etcd_server_tenant_bytes{tenant="a"} 95',
     'etcd_server_tenant_history_bytes{tenant="b"} 10',
-    'etcd_server_tenant_limit{tenant="b",of="history_bytes"} 500',
+    'etcd_server_tenant_limit{tenant="b",of="history_bytes"} 1000000',
     'etcd_server_tenant_keys{tenant="b"} 1234',
     'etcd_server_tenant_keys{tenant="a"} 1',
     'etcd_server_tenant_watches{tenant="a"} 2',
@@ -29,7 +29,7 @@ test("reads each tenant's usage and limits", () => {
     {
       name: 'b',
       bytes: '1.0 MiB',
-      history: '10 B of 500 B',
+      history: '10 B of 1 MB',
       keys: '1,234 of 100,000',
       watches: '0',
       refusals: '0',
