@@ -126,6 +126,10 @@ export function showFormDialog(dialogOptions: FormDialogOptions): Promise<boolea
         },
       )
     })
+    // A proposed value is usually continued, as a prefix is.
+    for (const input of form.querySelectorAll<HTMLInputElement>('input[type=text]')) {
+      input.setSelectionRange(input.value.length, input.value.length)
+    }
     dialog.showModal()
     // Focus Cancel, so that a stray Enter does not trigger an irreversible action.
     if (isDangerous && fields.length === 0) form.querySelector('button')?.focus()
