@@ -1,4 +1,5 @@
 import { readAddress, writeAddress } from './data/address.js'
+import { jobsOf } from './jobs/job-list.js'
 import type { MemberListResponse } from './member/messages.js'
 import { button, h } from './page/elements.js'
 import { closeDialogs, showFormDialog } from './page/form-dialog.js'
@@ -149,7 +150,7 @@ function show(): void {
     shown?.end.abort()
     const end = new AbortController()
     shown = { name, end, view: create({ page, signal: end.signal }) }
-    slot('main').replaceChildren(shown.view.element)
+    slot('main').replaceChildren(jobsOf(page).element, shown.view.element)
     scrollTo(0, 0)
     for (const item of slot('menu').querySelectorAll('a')) {
       if (readAddress(item.hash).view === name) {

@@ -13,11 +13,12 @@ export interface Deletion {
   readonly last: KeyValue | undefined
 }
 
-/** Finds the last deletion of a key in the uncompacted history. */
+/** Finds the last deletion of a key in the uncompacted history, optionally before a revision. */
 export async function findDeletion(
   calls: MemberClient,
   key: ByteString,
   signal: AbortSignal,
+  before?: string,
 ): Promise<Deletion | undefined> {
   const end = new AbortController()
   const both = AbortSignal.any([signal, end.signal])
@@ -37,7 +38,9 @@ export async function findDeletion(
         clearTimeout(silence)
         from = response.compact_revision
         if (from !== undefined) break
-        const event = response.events?.at(-1)
+        const event = response.events?.findLast(
+          ({ kv }) => before === undefined || BigInt(kv.mod_revision) < BigInt(before),
+        )
         if (event !== undefined) found = { revision: event.kv.mod_revision, last: event.prev_kv }
         silence = setTimeout(() => end.abort(), SILENCE_MS)
       }

@@ -6,13 +6,14 @@ import {
   kindOfRejection,
 } from '../../src/restore/key-store.js'
 import { fromBase64, toBase64 } from '../data/byte-string.js'
-import { CallFailure, type MemberClient } from './member-client.js'
+import { type Calls, isLost } from './lost-response.js'
+import { CallFailure } from './member-client.js'
 import type { KeyValue, RangeResponse, TimeToLiveResponse, TxnResponse } from './messages.js'
 
 /** Browsers open six connections per host, and the page needs some of them. */
 const CONCURRENCY = 3
 
-export function gatewayStore(calls: MemberClient): KeyStore {
+export function gatewayStore(calls: Calls): KeyStore {
   return {
     concurrency: CONCURRENCY,
     async range({ range, limit, revision }, signal) {
@@ -51,9 +52,7 @@ export function gatewayStore(calls: MemberClient): KeyStore {
       return Number(TTL ?? 0) >= 0
     },
     kindOf: (error) =>
-      error instanceof CallFailure && error.kind !== 'unreachable' && error.kind !== 'late'
-        ? kindOfRejection(error.message)
-        : 'unknown',
+      error instanceof CallFailure && !isLost(error) ? kindOfRejection(error.message) : 'unknown',
   }
 }
 

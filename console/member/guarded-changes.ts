@@ -1,36 +1,40 @@
-import { type ByteString, toBase64 } from '../data/byte-string.js'
 import { countOf, countText } from '../data/format-numbers.js'
-import { CallFailure, type MemberClient } from './member-client.js'
-import type { TxnResponse } from './messages.js'
+import { keyListText } from '../data/keys/key-name.js'
+import { type GuardedChange, GuardedWriter } from './guarded-writer.js'
+import { type RepeatingCalls, UnknownOutcome } from './lost-response.js'
 
 /** etcd's default limits are 128 operations per transaction and 1.5 MiB per request. */
 const OPERATIONS_MAX = 100
-const BYTES_MAX = 512 * 1024
+/** A larger change has a transaction of its own. */
+export const BATCH_BYTES_MAX = 512 * 1024
 
-/** A put if there is a value, else a deletion. */
-export interface GuardedChange {
-  readonly key: ByteString
-  /** The mod_revision that the key must still have; 0 = the key must not exist. */
-  readonly seenRevision: string
-  readonly value?: ByteString
-  /** `0` = no lease; undefined = an existing key keeps its lease. */
-  readonly lease?: string | undefined
+export interface BulkOptions {
+  readonly calls: RepeatingCalls
+  /** Stops the work before the next transaction. One in flight completes, so counts stay exact. */
+  readonly signal: AbortSignal
+  readonly onProgress: (done: number) => void
 }
+
+/** The key is sent twice: in the comparison, and in the operation. */
+export const bytesOf = ({ key, value = '' }: GuardedChange): number => 2 * key.length + value.length
 
 /** Batches conditional writes to many keys into transactions within etcd's size limits. */
 export class GuardedChanges {
-  readonly #calls: MemberClient
+  readonly #options: BulkOptions
+  readonly #writer: GuardedWriter
   #pending: GuardedChange[] = []
   #pendingBytes = 0
+  #pendingCount = 0
   #done = 0
   #lastDone: GuardedChange | undefined
-  #inDoubt: readonly GuardedChange[] = []
+  #isInDoubt = false
 
-  constructor(calls: MemberClient) {
-    this.#calls = calls
+  constructor(options: BulkOptions) {
+    this.#options = options
+    this.#writer = new GuardedWriter(options.calls)
   }
 
-  /** The number of changes committed so far. */
+  /** The number of calls of `add` whose changes have been committed. */
   get done(): number {
     return this.#done
   }
@@ -39,66 +43,48 @@ export class GuardedChanges {
     return this.#lastDone
   }
 
-  /** The changes of a transaction that got no response, and may or may not have been committed. */
-  get inDoubt(): readonly GuardedChange[] {
-    return this.#inDoubt
-  }
-
   /** Adds the progress to an error. `what` follows the count: `of 9 keys were written`. */
-  failure(cause: unknown, what: string): Error {
+  failure(error: unknown, what: string): Error {
+    const cause = error instanceof UnknownOutcome ? error.cause : error
     const reason = cause instanceof Error ? cause.message : String(cause)
-    const { length } = this.#inDoubt
-    const doubt =
-      length === 0 ? '' : ` The outcome for the next ${countOf(length, 'key')} is unknown.`
+    const doubt = this.#isInDoubt
+      ? ` The outcome for the next ${countOf(this.#pendingCount, 'key')} is unknown.`
+      : ''
     return new Error(`${countText(this.#done)} ${what}.${doubt} Cause: ${reason}`, { cause })
   }
 
-  /** Changes passed in one call are committed in the same transaction. */
+  /** Changes passed in one call are committed in the same transaction, and count as one key. */
   async add(...changes: readonly GuardedChange[]): Promise<void> {
-    const bytes = changes.reduce((sum, { key, value = '' }) => sum + key.length + value.length, 0)
+    const bytes = changes.reduce((sum, change) => sum + bytesOf(change), 0)
     const isFull =
       this.#pending.length + changes.length > OPERATIONS_MAX ||
-      this.#pendingBytes + bytes > BYTES_MAX
+      this.#pendingBytes + bytes > BATCH_BYTES_MAX
     if (isFull) await this.flush()
     this.#pending.push(...changes)
     this.#pendingBytes += bytes
+    this.#pendingCount++
   }
 
   /**
    * Rejects if a key has changed since it was read. None of the pending changes is then applied.
    */
   async flush(): Promise<void> {
-    const changes = this.#pending
+    if (this.#pending.length === 0) return
+    this.#options.signal.throwIfAborted()
+    const keys = (): string => keyListText(this.#pending.map(({ key }) => key))
+    const revision = await this.#writer.commit(this.#pending).catch((error: unknown) => {
+      this.#isInDoubt = error instanceof UnknownOutcome
+      if (this.#isInDoubt || !(error instanceof Error)) throw error
+      throw new Error(`${error.message} (while writing ${keys()})`, { cause: error })
+    })
+    if (revision === undefined) {
+      throw new Error(`Another client has changed one of these keys: ${keys()}.`)
+    }
+    this.#done += this.#pendingCount
+    this.#lastDone = this.#pending.at(-1)
     this.#pending = []
     this.#pendingBytes = 0
-    if (changes.length === 0) return
-    const compare = changes.map(({ key, seenRevision }) => ({
-      target: 'MOD',
-      result: 'EQUAL',
-      mod_revision: seenRevision,
-      key: toBase64(key),
-    }))
-    const success = changes.map(operationOf)
-    const { succeeded } = await this.#calls
-      .call<TxnResponse>('kv/txn', { compare, success })
-      .catch((error: unknown) => {
-        if (!isRejection(error)) this.#inDoubt = changes
-        throw error
-      })
-    if (succeeded !== true) throw new Error('Another client has changed one of the keys.')
-    this.#done += changes.length
-    this.#lastDone = changes.at(-1)
+    this.#pendingCount = 0
+    this.#options.onProgress(this.#done)
   }
-}
-
-/** Whether the member responded that it did not apply a request. */
-const isRejection = (error: unknown): boolean =>
-  error instanceof CallFailure && error.kind !== 'unreachable' && error.kind !== 'late'
-
-function operationOf({ key, seenRevision, value, lease }: GuardedChange): unknown {
-  if (value === undefined) return { request_delete_range: { key: toBase64(key) } }
-  // A put without a lease would detach the key from its lease.
-  const keepLease = seenRevision === '0' ? {} : { ignore_lease: true }
-  const leaseFields = lease === undefined ? keepLease : { lease }
-  return { request_put: { key: toBase64(key), value: toBase64(value), ...leaseFields } }
 }

@@ -2,7 +2,8 @@ import { fromBase64, toText } from '../data/byte-string.js'
 import { csvLine } from '../data/files/csv.js'
 import { idName } from '../data/hex-ids.js'
 import { nameOfKey } from '../data/keys/key-name.js'
-import { type KeyScanOptions, scanKeys } from './key-scan.js'
+import type { ListScope } from '../data/keys/key-scope.js'
+import { type ScopeScanOptions, scanScope } from './key-selection.js'
 import type { KeyValue } from './messages.js'
 
 /** This many chunks are merged into one Blob, because browsers keep large Blobs on disk. */
@@ -13,23 +14,26 @@ const FRAGILE = /[^\P{Cc}\n\t]/u
 /** `JSON` is the lossless format of `etcdctl get -w json`. `CSV` is for spreadsheets. */
 export type ExportFormat = 'CSV' | 'JSON'
 
-interface KeyExportOptions extends KeyScanOptions {
+interface KeyExportOptions extends ScopeScanOptions {
   readonly form: ExportFormat
-  readonly onProgress: (keys: number) => void
+  /** `share` is the part of the prefix that has been read, between 0 and 1. */
+  readonly onProgress: (keys: number, share: number) => void
 }
 
-/** Exports all keys with a prefix, at one revision, as a file. */
-export async function exportKeys(options: KeyExportOptions): Promise<Blob> {
+/** Exports the keys of a scope, at one revision, as a file. */
+export async function exportKeys(scope: ListScope, options: KeyExportOptions): Promise<Blob> {
   const isCsv = options.form === 'CSV'
   const columns = ['encoding', 'create_revision', 'mod_revision', 'version', 'lease']
   let parts: (string | Blob)[] = [isCsv ? csvLine('key', 'value', ...columns) : '{"kvs":[']
   let count = 0
-  for await (const { keys } of scanKeys(options)) {
+  let total: number | undefined
+  for await (const { keys, remaining } of scanScope(scope, options)) {
+    total ??= remaining
     const separator = isCsv || count === 0 || keys.length === 0 ? '' : ','
     parts.push(separator + keys.map(isCsv ? lineOf : jsonOf).join(isCsv ? '' : ','))
     if (parts.length >= PARTS_JOINED) parts = [new Blob(parts)]
     count += keys.length
-    options.onProgress(count)
+    options.onProgress(count, 1 - remaining / total)
   }
   if (!isCsv) parts.push(`],"count":${count}}\n`)
   return new Blob(parts)

@@ -1,6 +1,5 @@
 import type { ByteString } from '../data/byte-string.js'
-import type { KeyReader } from './key-reader.js'
-import { CallFailure } from './member-client.js'
+import { isCompacted, type KeyReader } from './key-reader.js'
 import type { KeyValue } from './messages.js'
 
 interface HistoryPage {
@@ -27,8 +26,7 @@ export async function versionsBefore(
       versions.push(version)
       last = version
     } catch (error) {
-      const isCompacted = error instanceof CallFailure && error.message.includes('compacted')
-      if (!isCompacted) throw error
+      if (!isCompacted(error)) throw error
       return { versions, end: 'compacted' }
     }
   }

@@ -1,9 +1,12 @@
+import { kindOfRejection } from '../../src/restore/key-store.js'
 import { type ByteString, fromBase64, toBase64 } from '../data/byte-string.js'
 import type { ImportEntry } from '../data/files/import-file.js'
 import { countOf } from '../data/format-numbers.js'
-import { type GuardedChange, GuardedChanges } from './guarded-changes.js'
-import type { MemberClient } from './member-client.js'
-import type { TxnResponse } from './messages.js'
+import { BATCH_BYTES_MAX, type BulkOptions, bytesOf, GuardedChanges } from './guarded-changes.js'
+import { type GuardedChange, operationOf } from './guarded-writer.js'
+import { KeyReader } from './key-reader.js'
+import type { Calls } from './lost-response.js'
+import { CallFailure } from './member-client.js'
 
 /**
  * etcd's default limit is 128 operations per transaction, and the response holds all the values.
@@ -25,43 +28,76 @@ export interface ImportPlan {
   readonly created: number
   readonly changed: number
   readonly same: number
+  /** The keys that are left out, because the member would reject a request of their size. */
+  readonly tooLarge: readonly ByteString[]
   readonly shown: readonly ShownChange[]
   readonly changes: readonly GuardedChange[]
 }
 
-export interface ImportOptions {
-  readonly calls: MemberClient
-  readonly signal: AbortSignal
-  readonly onProgress: (done: number) => void
-}
+type PlanOptions = Omit<BulkOptions, 'calls'> & Readonly<{ calls: Calls }>
 
 /** Compares the keys of a file with those of the cluster. */
 export async function planImport(
   entries: readonly ImportEntry[],
-  { calls, signal, onProgress }: ImportOptions,
+  options: PlanOptions,
 ): Promise<ImportPlan> {
+  const reader = new KeyReader(options)
+  const fits = sizeCheck(options)
   const shown: ShownChange[] = []
   const changes: GuardedChange[] = []
+  const tooLarge: ByteString[] = []
   let [created, same] = [0, 0]
   for (let at = 0; at < entries.length; at += KEYS_PER_REQUEST) {
     const part = entries.slice(at, at + KEYS_PER_REQUEST)
-    const success = part.map(({ key }) => ({ request_range: { key: toBase64(key) } }))
-    const { responses = [] } = await calls.call<TxnResponse>('kv/txn', { success }, signal)
-    for (const [index, { key, value }] of part.entries()) {
-      const now = responses[index]?.response_range?.kvs?.[0]
-      const before = now === undefined ? undefined : fromBase64(now.value)
-      if (before === value) {
-        same++
-        continue
-      }
-      if (before === undefined) created++
-      if (shown.length < SHOWN_MAX) shown.push({ key, before, after: value })
-      changes.push({ key, value, seenRevision: now?.mod_revision ?? '0' })
+    if (part.some(({ key }) => key === '')) {
+      throw new Error('A key would get an empty name. Enter another new prefix.')
     }
-    onProgress(at + part.length)
+    const current = await reader.getAll(part.map(({ key }) => key))
+    for (const [index, { key, value }] of part.entries()) {
+      const now = current[index]
+      const before = now === undefined ? undefined : fromBase64(now.value)
+      const change = { key, value, seenRevision: now?.mod_revision ?? '0' }
+      if (before === value) same++
+      else if (!(await fits(change))) tooLarge.push(key)
+      else {
+        if (before === undefined) created++
+        if (shown.length < SHOWN_MAX) shown.push({ key, before, after: value })
+        changes.push(change)
+      }
+    }
+    options.onProgress(at + part.length)
   }
-  return { created, changed: changes.length - created, same, shown, changes }
+  return { created, changed: changes.length - created, same, tooLarge, shown, changes }
 }
+
+/**
+ * Tells whether the member, and any proxy before it, accept a change of this size. They do not
+ * publish their limits, so a new largest size is tried with zeros, under a condition that is false.
+ */
+function sizeCheck({ calls, signal }: PlanOptions): (change: GuardedChange) => Promise<boolean> {
+  let [acceptedBytes, rejectedBytes] = [BATCH_BYTES_MAX, Number.POSITIVE_INFINITY]
+  return async (change) => {
+    const bytes = bytesOf(change)
+    if (bytes <= acceptedBytes || bytes >= rejectedBytes) return bytes <= acceptedBytes
+    const compare = [
+      { target: 'MOD', result: 'LESS', mod_revision: '-1', key: toBase64(change.key) },
+    ]
+    const success = [operationOf({ ...change, value: '\0'.repeat(change.value?.length ?? 0) })]
+    try {
+      await calls.call('kv/txn', { compare, success }, signal)
+      acceptedBytes = bytes
+    } catch (error) {
+      if (!(error instanceof CallFailure)) throw error
+      // The import itself reports any other rejection, such as a missing permission.
+      if (!isTooLarge(error)) return true
+      rejectedBytes = bytes
+    }
+    return bytes <= acceptedBytes
+  }
+}
+
+const isTooLarge = ({ message }: CallFailure): boolean =>
+  kindOfRejection(message) === 'too-large' || /\b413\b|too large/i.test(message)
 
 /**
  * Applies the plan in transactions of bounded size. If a key has changed since the plan was made,
@@ -69,19 +105,13 @@ export async function planImport(
  */
 export async function runImport(
   { changes }: Pick<ImportPlan, 'changes'>,
-  { calls, signal, onProgress }: ImportOptions,
+  options: BulkOptions,
 ): Promise<void> {
-  const writer = new GuardedChanges(calls)
+  const writer = new GuardedChanges(options)
   try {
-    for (const change of changes) {
-      signal.throwIfAborted()
-      await writer.add(change)
-      onProgress(writer.done)
-    }
+    for (const change of changes) await writer.add(change)
     await writer.flush()
-    onProgress(writer.done)
   } catch (error) {
-    if (signal.aborted) throw error
     throw writer.failure(error, `of ${countOf(changes.length, 'key')} were written`)
   }
 }

@@ -1,6 +1,7 @@
 import { type ByteString, fromBase64, prefixEnd, toBase64 } from '../data/byte-string.js'
 import { type Entry, entriesOf, type Level, type LevelPage } from '../data/keys/key-level.js'
-import type { MemberClient } from './member-client.js'
+import type { Calls } from './lost-response.js'
+import { CallFailure } from './member-client.js'
 import type { KeyValue, RangeResponse, TxnResponse } from './messages.js'
 
 const KEYS_PER_REQUEST = 200
@@ -12,13 +13,17 @@ const REQUESTS_PER_PAGE = 100
 const COUNTS_PER_REQUEST = 100
 
 interface KeyReaderOptions {
-  readonly calls: MemberClient
-  readonly signal: AbortSignal
+  readonly calls: Calls
+  readonly signal?: AbortSignal
   /** The revision to read at; undefined = the current one. */
   readonly revision?: string | undefined
   /** Reads the member's local data, which may be stale but needs no quorum. */
   readonly isSerializable?: boolean
 }
+
+/** Whether a read failed because its revision has been compacted. */
+export const isCompacted = (error: unknown): boolean =>
+  error instanceof CallFailure && error.message.includes('has been compacted')
 
 /** Reads keys level by level, never a whole range. */
 export class KeyReader {
@@ -66,10 +71,10 @@ export class KeyReader {
     return counts
   }
 
-  /** How many keys begin with the prefix, and the revision at which they were counted. */
-  async count(prefix: ByteString): Promise<{ count: number; revision: string }> {
-    const response = await this.#range({ ...this.#rangeOf(prefix), count_only: true })
-    return { count: Number(response.count ?? 0), revision: response.header.revision ?? '0' }
+  /** The cluster's revision. The read needs permission for the first key of the prefix only. */
+  async currentRevision(prefix: ByteString): Promise<string> {
+    const { header } = await this.#range({ key: toBase64(prefix || '\0'), count_only: true })
+    return header.revision ?? '0'
   }
 
   /** One key with its value; undefined = it does not exist. */

@@ -1,5 +1,5 @@
 import { type ByteString, fromBase64, keyAfter, prefixEnd, toBase64 } from '../data/byte-string.js'
-import type { MemberClient } from './member-client.js'
+import type { Calls } from './lost-response.js'
 import type { KeyValue, RangeResponse } from './messages.js'
 
 /** The limit of the first request. Later limits aim at responses of `RESPONSE_CHARACTERS`. */
@@ -11,7 +11,7 @@ const GROWTH = 4
 const FRAME_CHARACTERS = 100
 
 export interface KeyScanOptions {
-  readonly calls: MemberClient
+  readonly calls: Calls
   readonly signal: AbortSignal
   readonly prefix: ByteString
   /** Undefined = the revision that is current when the scan starts. */
@@ -23,10 +23,7 @@ export interface KeyScanOptions {
   readonly isSerializable?: boolean
 }
 
-/** All keys with a prefix, and the means to read them. */
-export type PrefixScope = Pick<KeyScanOptions, 'calls' | 'signal' | 'prefix'>
-
-interface KeyScanPart {
+export interface KeyScanPart {
   readonly keys: readonly KeyValue[]
   /** The revision of the whole scan. */
   readonly revision: string

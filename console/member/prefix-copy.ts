@@ -1,96 +1,138 @@
-/** Copies or moves all keys with a prefix. */
-import { type ByteString, fromBase64, toBase64 } from '../data/byte-string.js'
-import { countOf, countText } from '../data/format-numbers.js'
-import { keyListText, nameOfKey } from '../data/keys/key-name.js'
-import { GuardedChanges } from './guarded-changes.js'
-import { type PrefixScope, scanKeys } from './key-scan.js'
-import type { TxnResponse } from './messages.js'
+/** Copies or moves the keys of a selection to another prefix. */
+import { type ByteString, fromBase64 } from '../data/byte-string.js'
+import { countOf } from '../data/format-numbers.js'
+import { keyListText, LISTED_KEYS_MAX, nameOfKey } from '../data/keys/key-name.js'
+import { type BulkOptions, GuardedChanges } from './guarded-changes.js'
+import { KeyReader } from './key-reader.js'
+import { type Selection, scanScope, wasCounted } from './key-selection.js'
+import type { KeyValue } from './messages.js'
 
-/** etcd's default limit is 128 operations per transaction. */
-const CHECKS_PER_REQUEST = 100
+/** etcd's default limit is 128 operations per transaction, and the response holds the values. */
+const CHECKS_PER_REQUEST = 50
 
-interface CopyOptions extends PrefixScope {
+export interface CopyRequest {
+  /** Replaces the prefix of the selection. */
   readonly target: ByteString
   /** Deletes the source keys. Moved keys keep their leases; copies have none. */
   readonly isMove: boolean
 }
 
+type CopyOptions = BulkOptions & CopyRequest
+
+/** The number of keys by what happens to them. */
+export interface CopyReport {
+  written: number
+  /** Keys that are already under the target, or whose copy is already there. */
+  atTarget: number
+  /** Keys that entered the scope after it was counted. They are left alone. */
+  newer: number
+}
+
+interface Step {
+  readonly source: KeyValue
+  readonly target: ByteString
+  readonly outcome: keyof CopyReport | 'conflict'
+}
+
+export const verbOf = ({ isMove }: CopyRequest): string => (isMove ? 'moved' : 'copied')
+
 /**
- * Copies keys to another prefix and returns their number. Rejects before the first write if a
- * target key exists. If it stops halfway, the error says which keys were copied or moved.
+ * Rejects before the first write if a target key is in the way. If it stops halfway, the error says
+ * how far it got, and the same request finishes the work.
  */
-export async function copyPrefix(options: CopyOptions): Promise<number> {
-  const { calls, signal, prefix, target, isMove } = options
-  if (target === prefix) throw new Error('The keys already have this prefix.')
-  const { revision, total } = await checkTargets(options)
-  const changes = new GuardedChanges(calls)
+export async function copySelection(
+  selection: Selection,
+  options: CopyOptions,
+): Promise<CopyReport> {
+  const { report, revision } = await check(selection, options)
+  const changes = new GuardedChanges(options)
   try {
-    for await (const { keys } of scanKeys({ calls, signal, prefix, revision })) {
-      for (const { key: encoded, value, lease, mod_revision } of keys) {
-        const key = fromBase64(encoded)
-        const copy = { key: targetOf(key, options), value: fromBase64(value), seenRevision: '0' }
-        if (isMove) await changes.add({ key, seenRevision: mod_revision }, { ...copy, lease })
-        else await changes.add(copy)
-      }
+    const hasCopies = !options.isMove && report.atTarget > 0
+    const reading = { revision, isKeysOnly: false, readsTargets: hasCopies }
+    for await (const { source, target, outcome } of stepsOf(selection, options, reading)) {
+      if (outcome !== 'written') continue
+      const copy = { key: target, value: fromBase64(source.value), seenRevision: '0' }
+      const deletion = { key: fromBase64(source.key), seenRevision: source.mod_revision }
+      if (options.isMove) await changes.add(deletion, { ...copy, lease: source.lease })
+      else await changes.add(copy)
     }
     await changes.flush()
   } catch (error) {
-    const reason = error instanceof Error ? error.message : String(error)
-    throw new Error(`${progressText(options, changes, total)} Cause: ${reason}`, { cause: error })
+    // Keys are written in order, so the last one identifies all that was done.
+    const last = changes.lastDone === undefined ? '' : `, up to ${nameOfKey(changes.lastDone.key)}`
+    const total = countOf(report.written, 'key')
+    throw changes.failure(error, `of ${total} were ${verbOf(options)}${last}`)
   }
-  return total
+  return report
 }
 
-const targetOf = (key: ByteString, { prefix, target }: CopyOptions): ByteString =>
-  target + key.slice(prefix.length)
-
-const verbOf = ({ isMove }: CopyOptions): string => (isMove ? 'moved' : 'copied')
-
-/** Rejects if any target key exists. Returns the number of source keys and their revision. */
-async function checkTargets(options: CopyOptions): Promise<{ revision: string; total: number }> {
-  const { calls, signal, prefix } = options
+/** Counts the outcomes at the current revision. Rejects if a target key is in the way. */
+async function check(
+  selection: Selection,
+  options: CopyOptions,
+): Promise<{ report: CopyReport; revision: string }> {
+  const { calls, signal, isMove } = options
+  const revision = await new KeyReader({ calls, signal }).currentRevision(selection.scope.prefix)
+  const counts = { written: 0, atTarget: 0, newer: 0, conflict: 0 }
   const conflicts: ByteString[] = []
-  let [revision, total] = ['0', 0]
-  for await (const page of scanKeys({ calls, signal, prefix, isKeysOnly: true })) {
-    revision = page.revision
-    total += page.keys.length
-    const targets = page.keys.map(({ key }) => targetOf(fromBase64(key), options))
-    for (let at = 0; at < targets.length; at += CHECKS_PER_REQUEST) {
-      const success = targets
-        .slice(at, at + CHECKS_PER_REQUEST)
-        .map((key) => ({ request_range: { key: toBase64(key), keys_only: true } }))
-      const { responses = [] } = await calls.call<TxnResponse>('kv/txn', { success }, signal)
-      const existing = responses.flatMap(({ response_range }) => response_range?.kvs ?? [])
-      conflicts.push(...existing.map(({ key }) => fromBase64(key)))
-    }
+  const reading = { revision, isKeysOnly: isMove, readsTargets: true }
+  for await (const { target, outcome } of stepsOf(selection, options, reading)) {
+    counts[outcome]++
+    if (outcome === 'conflict' && conflicts.length < LISTED_KEYS_MAX) conflicts.push(target)
   }
-  if (conflicts.length === 0) return { revision, total }
-  const count = countOf(conflicts.length, 'target key already exists', 'target keys already exist')
+  const { conflict, ...report } = counts
+  if (conflict === 0) return { report, revision }
+  const count = countOf(conflict, 'target key already exists', 'target keys already exist')
   throw new Error(
-    `Nothing was ${verbOf(options)}, because ${count}: ${keyListText(conflicts)}. ` +
+    `Nothing was ${verbOf(options)}, because ${count}: ${keyListText(conflicts, conflict)}. ` +
       'Choose another prefix, or delete the existing keys first.',
   )
 }
 
-/** Keys are processed in order, so the last one identifies everything that was done. */
-function progressText(options: CopyOptions, changes: GuardedChanges, total: number): string {
-  const { prefix, target, isMove } = options
-  const { done, lastDone, inDoubt } = changes
-  const verb = verbOf(options)
-  const keysIn = (count: number): number => (isMove ? count / 2 : count)
-  const sourceOf = (key: ByteString): string => nameOfKey(prefix + key.slice(target.length))
-  const lastInDoubt = inDoubt.at(-1)
-  const sentences = [`${countText(keysIn(done))} of ${countOf(total, 'key')} were ${verb}`]
-  sentences.push(
-    lastDone === undefined
-      ? '.'
-      : `: all keys up to and including ${sourceOf(lastDone.key)} (now ${nameOfKey(lastDone.key)}).`,
-  )
-  if (lastInDoubt !== undefined) {
-    sentences.push(
-      ` The next ${countOf(keysIn(inDoubt.length), 'key')}, up to ${sourceOf(lastInDoubt.key)},`,
-      ` were either all ${verb} or not at all: their transaction got no response.`,
+/** Decides what happens to each key. The check and the writes both come from here. */
+async function* stepsOf(
+  selection: Selection,
+  options: CopyOptions,
+  reading: Readonly<{ revision: string; isKeysOnly: boolean; readsTargets: boolean }>,
+): AsyncGenerator<Step, void, void> {
+  const { calls, signal, isMove } = options
+  const reader = new KeyReader({ calls, signal, revision: reading.revision })
+  for await (const { keys } of scanScope(selection.scope, { calls, signal, ...reading })) {
+    for (let at = 0; at < keys.length; at += CHECKS_PER_REQUEST) {
+      const steps = keys
+        .slice(at, at + CHECKS_PER_REQUEST)
+        .map((source) => stepOf(source, selection, options))
+      const writes = steps.filter(({ outcome }) => outcome === 'written')
+      yield* steps.filter(({ outcome }) => outcome !== 'written')
+      const existing = reading.readsTargets
+        ? await reader.getAll(writes.map(({ target }) => target))
+        : []
+      for (const [index, step] of writes.entries()) {
+        const found = existing[index]
+        const isCopy = !isMove && found?.value === step.source.value
+        yield found === undefined ? step : { ...step, outcome: isCopy ? 'atTarget' : 'conflict' }
+      }
+    }
+  }
+}
+
+function stepOf(source: KeyValue, selection: Selection, request: CopyRequest): Step {
+  const { prefix } = selection.scope
+  const key = fromBase64(source.key)
+  // The target may be inside the source, and an interrupted attempt has then put keys there.
+  if (request.target.startsWith(prefix) && key.startsWith(request.target)) {
+    return { source, target: key, outcome: 'atTarget' }
+  }
+  const target = request.target + key.slice(prefix.length)
+  if (!wasCounted(source, selection)) return { source, target, outcome: 'newer' }
+  const nothing = `Nothing was ${verbOf(request)}, because ${nameOfKey(key)} would`
+  if (target === '') throw new Error(`${nothing} get an empty name.`)
+  // A repeated attempt could not tell such a key from those that are still to be moved.
+  if (prefix.startsWith(request.target) && target.startsWith(prefix)) {
+    throw new Error(
+      `${nothing} become ${nameOfKey(target)}, which still has the old prefix. ` +
+        'Use an unrelated prefix as an intermediate step.',
     )
   }
-  return `${sentences.join('')} The remaining keys were not ${verb}.`
+  return { source, target, outcome: 'written' }
 }

@@ -33,6 +33,6 @@ export async function readSnapshot(options: SnapshotReaderOptions): Promise<Blob
     remaining = Number(response.remaining_bytes ?? 0)
     onProgress(received, received + remaining)
   }
-  if (remaining !== 0) throw new Error('The snapshot download was incomplete. Nothing was saved.')
+  if (remaining !== 0) throw new Error('The snapshot download was incomplete.')
   return new Blob(parts)
 }

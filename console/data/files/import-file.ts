@@ -2,6 +2,9 @@
 import { type ByteString, fromBase64 } from '../byte-string.js'
 import { countOf } from '../format-numbers.js'
 
+/** The memory limit: for a whole text file, or for the selected keys of a snapshot of any size. */
+export const IMPORT_BYTES_MAX = 256 * 1024 * 1024
+
 export interface ImportEntry {
   readonly key: ByteString
   readonly value: ByteString

@@ -41,7 +41,8 @@ export function keyOfName(name: string): ByteString {
   return key + fromText(name.slice(from))
 }
 
-const LISTED_KEYS_MAX = 5
+/** The most keys that a message or a dialog names. */
+export const LISTED_KEYS_MAX = 5
 
 /** The first few keys for a message: `a, b, c, d, e and 7 more`. */
 export function keyListText(keys: readonly ByteString[], count = keys.length): string {

@@ -1,6 +1,5 @@
 import { writeAddress } from '../../data/address.js'
 import type { Alarm } from '../../data/cluster/alarms.js'
-import { sanitizeFileName } from '../../data/files/file-name.js'
 import { countText, sizeText } from '../../data/format-numbers.js'
 import { idName } from '../../data/hex-ids.js'
 import {
@@ -11,10 +10,10 @@ import {
   readCluster,
 } from '../../member/cluster-reader.js'
 import type { MemberEntry, StatusResponse } from '../../member/messages.js'
-import { needsV2User, readSnapshot } from '../../member/snapshot-reader.js'
-import { button, type Child, download, h, link } from '../../page/elements.js'
+import { button, type Child, h, link } from '../../page/elements.js'
 import { showFormDialog } from '../../page/form-dialog.js'
-import { fill, isAborted, messageOf, type View, type ViewOptions } from '../../page/view.js'
+import { fill, type View, type ViewOptions } from '../../page/view.js'
+import { startSnapshotDownload } from './snapshot-job.js'
 
 const card = (title: string, ...children: readonly Child[]): HTMLElement =>
   h('section', { class: 'card' }, h('h2', {}, title), ...children)
@@ -101,59 +100,8 @@ function alarmsCard({ page, signal, state, reload }: CardOptions): HTMLElement |
   )
 }
 
-/** Prompts for a v2 user if the member asks for one. Undefined if that dialog is cancelled. */
-async function downloadSnapshot(
-  options: Parameters<typeof readSnapshot>[0],
-): Promise<Blob | undefined> {
-  try {
-    return await readSnapshot(options)
-  } catch (error) {
-    if (!needsV2User(error)) throw error
-  }
-  let blob: Blob | undefined
-  await showFormDialog({
-    title: 'Sign in to the v2 API',
-    text: [
-      h('p', {}, 'A snapshot contains the v2 data, so it needs a v2 user with the root role.'),
-    ],
-    fields: [
-      { name: 'name', label: 'User', value: 'root' },
-      { name: 'password', label: 'Password', type: 'password' },
-    ],
-    action: 'Download',
-    submit: async ({ name = '', password = '' }) => {
-      blob = await readSnapshot({ ...options, v2User: { name, password } }).catch((error) => {
-        throw needsV2User(error) ? new Error('Wrong password, or not a v2 root user.') : error
-      })
-    },
-  })
-  return blob
-}
-
-function snapshotCard({ page, signal, state }: CardOptions): HTMLElement {
-  const progress = h('progress', { hidden: true, 'aria-label': 'Snapshot' })
-  const note = h('span', { class: 'note', role: 'status' })
-  const save = button('Download a snapshot', async () => {
-    save.disabled = true
-    progress.hidden = false
-    try {
-      const onProgress = (received: number, total: number): void => {
-        progress.max = total
-        progress.value = received
-        note.textContent = `${sizeText(received)} of ${sizeText(total)}`
-      }
-      const blob = await downloadSnapshot({ calls: page.calls, signal, onProgress })
-      if (blob === undefined) throw new Error('Nothing was saved.')
-      const day = new Date().toISOString().slice(0, 19).replace(/\D/g, '-')
-      const name = sanitizeFileName(nameOfMember(state, state.status.header.member_id))
-      download(`etcd-${name}-${day}.db`, [blob])
-      note.textContent = `${sizeText(blob.size)} saved.`
-    } catch (error) {
-      if (!isAborted(error)) note.textContent = messageOf(error)
-    }
-    save.disabled = false
-    progress.hidden = true
-  })
+function snapshotCard({ page, state }: CardOptions): HTMLElement {
+  const name = nameOfMember(state, state.status.header.member_id)
   return card(
     'Backup',
     h(
@@ -164,7 +112,7 @@ function snapshotCard({ page, signal, state }: CardOptions): HTMLElement {
       h('code', {}, 'etcdutl snapshot restore'),
       '.',
     ),
-    h('div', { class: 'bar' }, save, progress, note),
+    button('Download a snapshot', async () => startSnapshotDownload(page, name)),
   )
 }
 

@@ -9,6 +9,7 @@ import { followKey } from '../../member/key-follower.js'
 import type { KeyReader } from '../../member/key-reader.js'
 import { KeyWriter } from '../../member/key-writer.js'
 import type { KeyValue } from '../../member/messages.js'
+import { busyButton } from '../../page/busy-button.js'
 import { button, fact, h, link, present } from '../../page/elements.js'
 import { showFormDialog } from '../../page/form-dialog.js'
 import { patch } from '../../page/patch.js'
@@ -16,7 +17,7 @@ import { emptyBox, fill, messageOf, type ViewOptions } from '../../page/view.js'
 import { pinButton } from '../keys/bookmarks-box.js'
 import { type Draft, newDraft } from './drafts.js'
 import { KeyEditor } from './key-editor.js'
-import { keyHistoryBox } from './key-history-box.js'
+import { type KeyHistoryBox, keyHistoryBox } from './key-history-box.js'
 import { ownershipNote, restoreWhole } from './kubernetes-owned-box.js'
 import { missingKey } from './missing-key.js'
 import { valueBox } from './value-box.js'
@@ -33,6 +34,8 @@ interface KeyDetailOptions extends ViewOptions {
   readonly onTreeChanged: () => void
   /** Called when the key has a new version, or is gone. */
   readonly onValueChanged: () => void
+  /** Restores the key to the revision shown. */
+  readonly onRestore: () => Promise<void>
   readonly onCopy: (value: ByteString) => void
   /** Called when the key was pinned or unpinned. */
   readonly onPin: () => void
@@ -49,6 +52,7 @@ export class KeyDetail {
   #reading: Promise<unknown> = Promise.resolve()
   #tab: 'value' | 'history' = 'value'
   #format: ValueFormat | undefined
+  #history: KeyHistoryBox | undefined
   #editing: Readonly<{ editor: KeyEditor; end: AbortController }> | undefined
   readonly #region = h('div')
   readonly #stale = h('p', { class: 'state weak', role: 'status', hidden: true })
@@ -76,7 +80,7 @@ export class KeyDetail {
         this.#valueTab,
         this.#historyTab,
       ),
-      isLive && this.#editButton,
+      isLive ? this.#editButton : busyButton('Restore…', options.onRestore),
       pinButton(page.session, key, options.onPin),
       button('Duplicate…', () => options.onCopy(fromBase64(this.#current?.value))),
       isLive && button('Delete…', () => this.#delete(), { class: 'danger' }),
@@ -139,8 +143,8 @@ export class KeyDetail {
     if (draft !== undefined) this.#edit(draft)
     else if (this.#editing !== undefined) this.#editing.editor.showCurrent(current)
     else if (current === undefined || !hasExisted) this.#showTab('value')
-    // The history stays as it is, so that a busy key does not reset the selected versions.
-    else if (this.#tab === 'value' && isNewValue) this.#showTab('value')
+    else if (this.#tab === 'history') this.#history?.markOutdated()
+    else if (isNewValue) this.#showTab('value')
   }
 
   #showMetadata(): void {
@@ -171,13 +175,18 @@ export class KeyDetail {
   #showTab(tab: 'value' | 'history'): void {
     this.#tab = tab
     this.#select(tab)
-    const { reader, key } = this.#options
     const current = this.#current
     if (current === undefined) this.#content.replaceChildren(this.#missing())
     else if (tab === 'value') this.#showValue(fromBase64(current.value))
     else {
-      const onRestore = (older: ByteString): void => void this.#restore(older)
-      this.#content.replaceChildren(keyHistoryBox({ reader, key, current, onRestore }))
+      this.#history = keyHistoryBox({
+        ...this.#options,
+        current,
+        onRestore:
+          this.#options.revision === undefined ? (older) => this.#restore(older) : undefined,
+        onReload: () => this.#showTab('history'),
+      })
+      this.#content.replaceChildren(this.#history.element)
     }
   }
 
@@ -238,11 +247,25 @@ export class KeyDetail {
     const { page, key } = this.#options
     const current = this.#current
     if (current === undefined) return
-    if (kubernetesOwns(older) === undefined) this.#edit(newDraft(current, older))
-    else if (await restoreWhole({ page, key, current, value: older })) {
+    if (kubernetesOwns(older) === undefined) {
+      if (await this.#mayReplaceDraft()) this.#edit(newDraft(current, older))
+    } else if (await restoreWhole({ page, key, current, value: older })) {
       await this.#read()
       this.#showTab('value')
     }
+  }
+
+  async #mayReplaceDraft(): Promise<boolean> {
+    const { page, key } = this.#options
+    const draft = page.session.drafts.get(key)
+    if (draft === undefined) return true
+    if (draft.text === newDraft(draft.base, fromBase64(draft.base.value)).text) return true
+    return showFormDialog({
+      title: 'Discard your draft?',
+      text: [h('p', {}, 'The older version replaces your unsaved edit of this key.')],
+      action: 'Discard',
+      isDangerous: true,
+    })
   }
 
   async #delete(): Promise<void> {
@@ -250,6 +273,7 @@ export class KeyDetail {
     if (this.#current === undefined) return
     const { mod_revision, lease } = this.#current
     const until = lease === undefined ? '' : ', or until its lease expires'
+    const writer = new KeyWriter(page.calls)
     let wasChanged = false
     const isDone = await showFormDialog({
       title: 'Delete this key?',
@@ -260,8 +284,7 @@ export class KeyDetail {
       action: 'Delete',
       isDangerous: true,
       submit: async () => {
-        const outcome = await new KeyWriter(page.calls).delete(key, mod_revision)
-        wasChanged = outcome.kind === 'changed'
+        wasChanged = !(await writer.delete(key, mod_revision))
       },
     })
     if (!isDone) return

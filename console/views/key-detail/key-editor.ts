@@ -33,6 +33,7 @@ type Write = Parameters<KeyWriter['put']>[1]
 export class KeyEditor {
   readonly element: HTMLElement
   readonly #options: KeyEditorOptions
+  readonly #writer: KeyWriter
   #draft: Draft
   #editor: Editor | undefined
   /** The write that the visible diff describes. Any edit discards it. */
@@ -67,6 +68,7 @@ export class KeyEditor {
 
   constructor(options: KeyEditorOptions) {
     this.#options = options
+    this.#writer = new KeyWriter(options.page.calls)
     this.#draft = options.draft
     options.page.session.drafts.set(options.key, options.draft)
     const parts = [this.#concurrentChange, this.#slot, this.#validation, this.#tools, this.#review]
@@ -175,7 +177,7 @@ export class KeyEditor {
     const { text } = this.#draft
     this.#show(undefined, h('p', { class: 'note' }, 'Saving…'))
     try {
-      const outcome = await new KeyWriter(page.calls).put(key, write)
+      const outcome = await this.#writer.put(key, write)
       if (outcome.kind === 'changed') {
         this.#showConflict(outcome.now, write.value)
         return
@@ -185,7 +187,9 @@ export class KeyEditor {
       else this.#continueAfterSave(write.value, outcome.revision)
     } catch (error) {
       if (!isLeaseNotFound(error)) {
-        this.#show(undefined, h('p', { class: 'failure' }, messageOf(error)))
+        const again = button('Try again', () => this.#save(write))
+        this.#show(undefined, h('p', { class: 'failure' }, messageOf(error)), again)
+        if (this.#options.signal.aborted) page.notify(messageOf(error))
         return
       }
       const reason =

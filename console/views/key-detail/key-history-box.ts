@@ -1,24 +1,30 @@
 import { type ByteString, fromBase64 } from '../../data/byte-string.js'
 import { countText, sizeText } from '../../data/format-numbers.js'
+import { findDeletion } from '../../member/deleted-key.js'
 import { versionsBefore } from '../../member/key-history.js'
 import type { KeyReader } from '../../member/key-reader.js'
 import type { KeyValue } from '../../member/messages.js'
 import { button, h } from '../../page/elements.js'
-import { failureBox, isAborted } from '../../page/view.js'
+import { failureBox, isAborted, type ViewOptions } from '../../page/view.js'
 import { diffBox } from './diff-box.js'
 
 const VERSIONS_PER_PAGE = 20
-const ENDS = {
-  created: 'This is the complete history of the key.',
-  compacted: 'Older versions have been compacted.',
-} as const
+const COMPACTED = 'Older versions have been compacted.'
 
-interface KeyHistoryOptions {
+interface KeyHistoryOptions extends ViewOptions {
   readonly reader: KeyReader
   readonly key: ByteString
   readonly current: KeyValue
-  /** Begins an edit with the value of an older version. */
-  readonly onRestore: (value: ByteString) => void
+  /** Begins an edit with the value of an older version; undefined = the key is read-only. */
+  readonly onRestore: ((value: ByteString) => unknown) | undefined
+  /** Replaces the box with one that starts at the newest version. */
+  readonly onReload: () => void
+}
+
+export interface KeyHistoryBox {
+  readonly element: HTMLElement
+  /** Offers to reload. The list stays, so that a busy key does not reset the chosen versions. */
+  markOutdated(): void
 }
 
 const versionName = ({ version = '0', mod_revision, value }: KeyValue): string =>
@@ -29,8 +35,8 @@ const versionName = ({ version = '0', mod_revision, value }: KeyValue): string =
   ].join(', ')
 
 /** Lists the versions of a key and shows the diff between two of them. */
-export function keyHistoryBox(options: KeyHistoryOptions): HTMLElement {
-  const { reader, key, current, onRestore } = options
+export function keyHistoryBox(options: KeyHistoryOptions): KeyHistoryBox {
+  const { page, signal, reader, key, current, onRestore, onReload } = options
   const versions = [current]
   const older = h('select', { 'aria-label': 'Older version' })
   const newer = h('select', { 'aria-label': 'Newer version' })
@@ -43,7 +49,7 @@ export function keyHistoryBox(options: KeyHistoryOptions): HTMLElement {
     diff.replaceChildren(diffBox(fromBase64(chosen(older).value), fromBase64(chosen(newer).value)))
   }
   const restore = button('Restore the older version…', () =>
-    onRestore(fromBase64(chosen(older).value)),
+    onRestore?.(fromBase64(chosen(older).value)),
   )
   const offer = (found: readonly KeyValue[]): void => {
     for (const select of [older, newer]) {
@@ -54,33 +60,67 @@ export function keyHistoryBox(options: KeyHistoryOptions): HTMLElement {
       )
     }
   }
-  const loadMore = async (): Promise<void> => {
+  const oldest = (): KeyValue => versions.at(-1) ?? current
+  const add = (found: readonly KeyValue[]): void => {
+    const isFirst = versions.length === 1
+    versions.push(...found)
+    offer(found)
+    if (isFirst) older.value = found[0]?.mod_revision ?? current.mod_revision
+    compare()
+  }
+  /** Runs a step that adds versions and returns the end of the list. */
+  const load = async (step: () => Promise<(Node | string)[]>): Promise<void> => {
     end.replaceChildren('Loading…')
     try {
-      const newest = versions.at(-1) ?? current
-      const page = await versionsBefore(reader, key, { newest, countMax: VERSIONS_PER_PAGE })
-      const isFirst = versions.length === 1
-      versions.push(...page.versions)
-      offer(page.versions)
-      if (isFirst) older.value = page.versions[0]?.mod_revision ?? current.mod_revision
-      compare()
-      end.replaceChildren(
-        page.end === undefined ? button('Older versions', loadMore) : ENDS[page.end],
-      )
+      end.replaceChildren(...(await step()))
     } catch (error) {
-      if (!isAborted(error)) end.replaceChildren(failureBox(error, loadMore))
+      if (!isAborted(error)) end.replaceChildren(failureBox(error, () => load(step)))
     }
+  }
+  const creationText = (): string =>
+    `The key was created at revision ${countText(oldest().create_revision)}. `
+  const addOlder = async (): Promise<(Node | string)[]> => {
+    const found = await versionsBefore(reader, key, {
+      newest: oldest(),
+      countMax: VERSIONS_PER_PAGE,
+    })
+    add(found.versions)
+    if (found.end === undefined) return [button('Older versions', () => load(addOlder))]
+    if (found.end === 'compacted') return [COMPACTED]
+    return [creationText(), button('Find versions before a deletion', () => load(addDeleted))]
+  }
+  const addDeleted = async (): Promise<(Node | string)[]> => {
+    const deletion = await findDeletion(page.calls, key, signal, oldest().create_revision)
+    if (deletion === undefined) {
+      return [creationText(), 'No earlier deletion was found since the last compaction.']
+    }
+    if (deletion.last === undefined) return [COMPACTED]
+    add([deletion.last])
+    return addOlder()
   }
   older.addEventListener('change', compare)
   newer.addEventListener('change', compare)
   offer([current])
-  void loadMore()
-  return h(
+  void load(addOlder)
+  const outdated = h(
+    'p',
+    { class: 'state weak', role: 'status', hidden: true },
+    'The key has changed since this history was read. ',
+    button('Show the newer versions', onReload),
+  )
+  const element = h(
     'section',
     { class: 'history', 'aria-label': 'History' },
     h('h3', {}, 'History'),
-    h('div', { class: 'bar' }, 'From', older, 'to', newer, restore),
+    outdated,
+    h('div', { class: 'bar' }, 'From', older, 'to', newer, onRestore !== undefined && restore),
     diff,
     end,
   )
+  return {
+    element,
+    markOutdated() {
+      outdated.hidden = false
+    },
+  }
 }

@@ -24,6 +24,7 @@ export async function restoreWhole(
   given: Readonly<{ page: Page; key: ByteString; current: KeyValue; value: ByteString }>,
 ): Promise<boolean> {
   const { page, key, current, value } = given
+  const writer = new KeyWriter(page.calls)
   const isDone = await showFormDialog({
     title: 'Restore the older version?',
     text: [
@@ -34,7 +35,7 @@ export async function restoreWhole(
     isDangerous: true,
     submit: async () => {
       const change = { value, seenRevision: current.mod_revision }
-      const outcome = await new KeyWriter(page.calls).put(key, change)
+      const outcome = await writer.put(key, change)
       if (outcome.kind === 'changed') throw new Error('Another client has changed the key.')
     },
   })

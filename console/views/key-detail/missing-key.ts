@@ -7,6 +7,7 @@ import { countText } from '../../data/format-numbers.js'
 import { skippedTexts } from '../../data/keys/restore-text.js'
 import { type Deletion, findDeletion } from '../../member/deleted-key.js'
 import { gatewayStore } from '../../member/gateway-store.js'
+import { RepeatingCalls } from '../../member/lost-response.js'
 import { button, h } from '../../page/elements.js'
 import { emptyBox, fill, messageOf, type ViewOptions } from '../../page/view.js'
 import { valueBox } from './value-box.js'
@@ -44,7 +45,7 @@ function lastValue(options: MissingKeyOptions, { revision, last }: Deletion): HT
     return [deletion, valueBox(key, value), h('p', { class: 'state weak' }, text)]
   }
   const restore = async (lease: bigint): Promise<void> => {
-    const plan = await planRestore(gatewayStore(page.calls), {
+    const plan = await planRestore(gatewayStore(new RepeatingCalls(page.calls)), {
       range: rangeOfKey(key),
       source: async function* () {
         yield { entries: [{ ...old, lease }], remaining: 1 }

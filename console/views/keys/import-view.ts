@@ -2,23 +2,23 @@ import { writeAddress } from '../../data/address.js'
 import { type ByteString, toText, truncateUtf8 } from '../../data/byte-string.js'
 import { decodeTextFile } from '../../data/files/file-text.js'
 import { movedEntries, readImport } from '../../data/files/import-entries.js'
-import type { ImportFile } from '../../data/files/import-file.js'
+import { IMPORT_BYTES_MAX, type ImportFile } from '../../data/files/import-file.js'
 import { JSON_ENCODINGS, type JsonEncoding } from '../../data/files/import-json.js'
 import { countOf, countText, sizeText } from '../../data/format-numbers.js'
-import { keyOfName, nameOfKey } from '../../data/keys/key-name.js'
+import { keyListText, keyOfName, nameOfKey } from '../../data/keys/key-name.js'
 import { readKubernetes } from '../../data/kubernetes/kubernetes-object.js'
+import { type Job, jobsOf } from '../../jobs/job-list.js'
 import {
   type ImportPlan,
   planImport,
   runImport,
   type ShownChange,
 } from '../../member/key-import.js'
+import { RepeatingCalls } from '../../member/lost-response.js'
 import { button, h, labelled, link, row, table } from '../../page/elements.js'
 import { emptyBox, failureBox, isAborted, type View, type ViewOptions } from '../../page/view.js'
 import { isMeantAsSnapshot, readSnapshotKeys } from '../../snapshot/snapshot-keys.js'
 
-/** The memory limit: for a whole text file, or for the selected keys of a snapshot of any size. */
-const FILE_BYTES_MAX = 256 * 1024 * 1024
 const PREVIEW_BYTES = 200
 const STEP_NAMES = { checking: 'Checking the snapshot', reading: 'Reading its keys' } as const
 const ENCODING_NAMES: Readonly<Record<JsonEncoding, string>> = {
@@ -30,7 +30,6 @@ const ENCODING_NAMES: Readonly<Record<JsonEncoding, string>> = {
 /** Imports the keys of a file after a preview of the changes. */
 export function createImportView(options: ViewOptions): View {
   const { page, signal } = options
-  const { calls } = page
   const plain = { autocomplete: 'off', autocapitalize: 'off', spellcheck: 'false' }
   const file = h('input', { type: 'file', required: true })
   const prefix = h('input', { ...plain, placeholder: 'all keys' })
@@ -73,10 +72,13 @@ export function createImportView(options: ViewOptions): View {
     const wanted = movedEntries(entries, { prefix: from, target: to })
     const onProgress = (done: number): void =>
       setStatus(`${countText(done)} of ${countOf(wanted.length, 'key')} compared…`)
+    const calls = new RepeatingCalls(page.calls)
     const plan = await planImport(wanted, { calls, signal: until, onProgress })
     until.throwIfAborted()
     setStatus(summaryOf(plan, entries.length - wanted.length))
-    result.replaceChildren(...notes.map((note) => h('p', { class: 'state weak' }, note)))
+    result.replaceChildren(
+      ...[...notes, ...sizeNotes(plan)].map((note) => h('p', { class: 'state weak' }, note)),
+    )
     if (plan.changes.length === 0) {
       const isAbsent = wanted.length === 0 && from !== ''
       result.append(
@@ -86,22 +88,13 @@ export function createImportView(options: ViewOptions): View {
     }
     const write = button(
       `Write ${countOf(plan.changes.length, 'key')}`,
-      () => writePlan(plan, to).catch(showFailure),
+      async () => {
+        jobsOf(page).start(importJob(chosen.name, plan, to))
+        discardPlan()
+      },
       { class: 'primary' },
     )
     result.append(h('div', { class: 'bar' }, write), ...changesTable(plan))
-  }
-  const writePlan = async (plan: ImportPlan, to: ByteString): Promise<void> => {
-    result.replaceChildren()
-    const total = countText(plan.changes.length)
-    const onProgress = (done: number): void =>
-      setStatus(`${countText(done)} of ${total} keys written…`)
-    previewButton.disabled = true
-    await runImport(plan, { calls, signal, onProgress }).finally(() => {
-      previewButton.disabled = false
-    })
-    setStatus(`${countOf(plan.changes.length, 'key')} written.`)
-    result.replaceChildren(link('Show the keys', writeAddress('keys', { prefix: to })))
   }
   const submit = (event: Event): void => {
     event.preventDefault()
@@ -136,6 +129,32 @@ export function createImportView(options: ViewOptions): View {
   }
 }
 
+function importJob(fileName: string, plan: ImportPlan, prefix: ByteString): Job {
+  const { length } = plan.changes
+  return {
+    title: `Import ${fileName}`,
+    writesKeys: true,
+    async run({ calls, signal, progress }) {
+      const onProgress = (done: number): void =>
+        progress(`${countText(done)} of ${countOf(length, 'key')} written…`, done / length)
+      await runImport(plan, { calls, signal, onProgress })
+      return [`${countOf(length, 'key')} written.`, ...sizeNotes(plan)].join(' ')
+    },
+    nextSteps: (isComplete) => [
+      !isComplete && h('span', { class: 'note' }, 'To finish, import the file again.'),
+      link('Show the keys', writeAddress('keys', { prefix })),
+    ],
+  }
+}
+
+const sizeNotes = ({ tooLarge }: ImportPlan): string[] =>
+  tooLarge.length === 0
+    ? []
+    : [
+        `${countOf(tooLarge.length, 'key is', 'keys are')} left out: ${keyListText(tooLarge)}. ` +
+          'A value of that size exceeds --max-request-bytes, or the limit of a reverse proxy.',
+      ]
+
 interface ReadOptions {
   readonly prefix: ByteString
   readonly encoding: JsonEncoding
@@ -151,12 +170,12 @@ async function readChosen(file: File, options: ReadOptions): Promise<ImportFile>
     return readSnapshotKeys(file, {
       prefix,
       signal,
-      bytesMax: FILE_BYTES_MAX,
+      bytesMax: IMPORT_BYTES_MAX,
       onProgress: (step, share) => setStatus(`${STEP_NAMES[step]}: ${Math.floor(share * 100)} %…`),
     })
   }
-  if (file.size > FILE_BYTES_MAX) {
-    throw new Error(`The file is larger than ${sizeText(FILE_BYTES_MAX)}. Split it.`)
+  if (file.size > IMPORT_BYTES_MAX) {
+    throw new Error(`The file is larger than ${sizeText(IMPORT_BYTES_MAX)}. Split it.`)
   }
   return readImport(decodeTextFile(new Uint8Array(await file.arrayBuffer())), encoding)
 }
@@ -193,5 +212,5 @@ function preview(value: ByteString): HTMLElement {
   const size =
     value.length > PREVIEW_BYTES || start === undefined ? ` (${sizeText(value.length)})` : ''
   const text = object === undefined ? (start ?? 'binary') : `${object.kind} ${object.name}`
-  return h('span', { class: 'code' }, `${text}${size}`)
+  return h('span', { class: 'code preview' }, `${text}${size}`)
 }

@@ -12,6 +12,7 @@ export async function createKey(
   { page }: ViewOptions,
   from: Readonly<{ key: ByteString; value?: ByteString }>,
 ): Promise<ByteString | undefined> {
+  const writer = new KeyWriter(page.calls)
   let created = ''
   const isCopy = from.value !== undefined
   const isDone = await showFormDialog({
@@ -34,7 +35,7 @@ export async function createKey(
       // Forms submit line breaks as CRLF.
       const given = from.value ?? fromText(value.replaceAll('\r\n', '\n'))
       const change = { value: given, seenRevision: '0' }
-      const outcome = await new KeyWriter(page.calls).put(
+      const outcome = await writer.put(
         created,
         lease === '' ? change : { ...change, lease: leaseOfName(lease) },
       )

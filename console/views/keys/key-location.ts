@@ -63,7 +63,5 @@ export async function addressOfLocation(
   })
   // Errors are ignored here, because the tree reports them.
   const found = prefix === '' ? undefined : await reader.get(prefix).catch(() => undefined)
-  if (found === undefined) return writeAddress('keys', { prefix, by, rev, own })
-  const isAlone = (await reader.count(prefix)).count === 1
-  return writeAddress('keys', { prefix: isAlone ? undefined : prefix, by, rev, own, key: prefix })
+  return writeAddress('keys', { prefix, by, rev, own, key: found && prefix })
 }

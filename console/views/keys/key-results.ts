@@ -40,13 +40,15 @@ export class KeyResults {
   #items = new Map<ByteString, HTMLElement>()
   #selected: ByteString | undefined
   #scanned = 0
+  /** Where the search continues, so that a retry counts no key twice. */
+  #next: ByteString | undefined
 
   constructor(options: KeyResultsOptions) {
     this.#options = options
     const reader = new KeyReader({ ...options, calls: options.page.calls })
     this.#summaries = new KeySummaries(reader, options.signal)
     this.element = h('div', { class: 'tree' }, this.#state, this.#list)
-    void this.#search(undefined)
+    void this.#search()
   }
 
   select(key: ByteString | undefined): void {
@@ -65,18 +67,20 @@ export class KeyResults {
     row.setAttribute('aria-selected', String(isSelected))
   }
 
-  async #search(from: ByteString | undefined): Promise<void> {
+  async #search(): Promise<void> {
     const { page, signal, prefix, revision, search, isSerializable } = this.#options
     const isKeysOnly = search.searched === 'names'
     const find = matcher(search.text)
     const end = this.#scanned + SCANNED_MAX
     let drawnMs = 0
+    // Removes the button that started this search, because a second click would scan twice.
+    this.#state.replaceChildren('Searching…')
     const options = {
       calls: page.calls,
       signal,
       prefix,
       revision,
-      from,
+      from: this.#next,
       isKeysOnly,
       isSerializable,
     }
@@ -85,13 +89,12 @@ export class KeyResults {
         for (const entry of keys) this.#addIfMatching(entry, find)
         this.#scanned += keys.length
         const last = keys.at(-1)
-        const isAtLimit = remaining > keys.length && this.#scanned >= end
-        if (isAtLimit && last !== undefined) {
+        if (last !== undefined) this.#next = keyAfter(fromBase64(last.key))
+        if (remaining > keys.length && this.#scanned >= end) {
           this.#draw()
-          const next = keyAfter(fromBase64(last.key))
           this.#state.append(
             ' ',
-            button('Continue the search', () => this.#search(next)),
+            button('Continue the search', () => this.#search()),
           )
           return
         }
@@ -103,7 +106,7 @@ export class KeyResults {
       this.#draw()
     } catch (error) {
       if (signal.aborted || isAborted(error)) return
-      this.#state.replaceChildren(failureBox(error, () => this.#search(from)))
+      this.#state.replaceChildren(failureBox(error, () => this.#search()))
     }
   }
 

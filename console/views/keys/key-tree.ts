@@ -1,7 +1,7 @@
 import { writeAddress } from '../../data/address.js'
 import type { ByteString } from '../../data/byte-string.js'
 import { countOf, countText } from '../../data/format-numbers.js'
-import type { Entry, Level } from '../../data/keys/key-level.js'
+import type { Entry, Level, LevelPage } from '../../data/keys/key-level.js'
 import { nameOfKey } from '../../data/keys/key-name.js'
 import type { KeyReader } from '../../member/key-reader.js'
 import { CallFailure } from '../../member/member-client.js'
@@ -38,6 +38,7 @@ export class KeyTree {
   readonly #navigation = new TreeNavigation(this.element)
   readonly #summaries: KeySummaries
   #selected: ByteString | undefined
+  #isScrollPending = false
 
   constructor(options: KeyTreeOptions) {
     this.#options = options
@@ -45,13 +46,31 @@ export class KeyTree {
     this.#fillLevel(this.element, options.level, 0)
   }
 
-  /** Highlights the key whose details are shown. */
+  /** Whether the key has a row. */
+  has(key: ByteString): boolean {
+    return this.#links.has(key)
+  }
+
+  /** Highlights the key whose details are shown, and scrolls to it. */
   select(key: ByteString | undefined): void {
     this.#links.get(this.#selected ?? '')?.setAttribute('aria-selected', 'false')
     this.#selected = key
     const anchor = key === undefined ? undefined : this.#links.get(key)
     anchor?.setAttribute('aria-selected', 'true')
     if (anchor !== undefined) this.#navigation.stopAt(anchor)
+    this.#isScrollPending = key !== undefined
+    this.#scrollToSelected()
+  }
+
+  /** Scrolls only the list, because the details of the key are at the top of the page. */
+  #scrollToSelected(): void {
+    const anchor = this.#links.get(this.#selected ?? '')
+    const pane = anchor?.closest('.list')
+    if (!this.#isScrollPending || anchor === undefined || !pane) return
+    this.#isScrollPending = false
+    const [row, visible] = [anchor.getBoundingClientRect(), pane.getBoundingClientRect()]
+    if (row.top >= visible.top && row.bottom <= visible.bottom) return
+    pane.scrollTop += row.top - visible.top - visible.height / 3
   }
 
   /** Reads the summary of a key again. */
@@ -60,10 +79,20 @@ export class KeyTree {
     if (item) this.#summaries.refresh(item)
   }
 
-  #fillLevel(region: HTMLElement, level: Level, depth: number): void {
+  /** The first page of a level or, if the selected key comes after it, the page of that key. */
+  async #firstPage(level: Level, isFromStart: boolean): Promise<LevelPage & { isLater?: true }> {
     const { reader } = this.#options
+    const first = await reader.page(level)
+    const key = this.#selected
+    if (isFromStart || key === undefined || !key.startsWith(level.prefix)) return first
+    if (first.next === undefined || key < first.next) return first
+    const later = await reader.page(level, key)
+    return later.entries.length === 0 ? first : { ...later, isLater: true }
+  }
+
+  #fillLevel(region: HTMLElement, level: Level, depth: number, isFromStart = false): void {
     const load = async (): Promise<HTMLElement[]> => {
-      const page = await reader.page(level).catch((error: unknown) => {
+      const page = await this.#firstPage(level, isFromStart).catch((error: unknown) => {
         const isExplained = error instanceof CallFailure && /^(?:denied|late)$/.test(error.kind)
         if (depth > 0 || !isExplained) throw error
         return error
@@ -86,15 +115,28 @@ export class KeyTree {
       if (page.entries.length === 1 && first?.kind === 'folder' && depth < AUTO_EXPAND_DEPTH_MAX) {
         this.#options.openFolders.add(first.prefix)
       }
+      if (page.isLater) {
+        const restart = (): void => this.#fillLevel(region, level, depth, true)
+        const earlier = button('Show from the first key', restart, rowAttributes(depth))
+        list.append(h('li', { class: 'more', role: 'none' }, earlier))
+      }
       this.#append(list, { level, depth, ...page })
       return [list]
     }
-    void fill({ ...this.#options, region, load }).then(() => this.#navigation.ensureStop())
+    void fill({ ...this.#options, region, load }).then(() => {
+      this.#navigation.ensureStop()
+      this.#scrollToSelected()
+    })
   }
 
   #localKeysLink(): HTMLElement {
     const { level, linkParameters: kept } = this.#options
-    const address = writeAddress('keys', { ...kept, prefix: level.prefix, own: '1' })
+    const address = writeAddress('keys', {
+      ...kept,
+      prefix: level.prefix,
+      key: this.#selected,
+      own: '1',
+    })
     return link('Read from this member only', address, { class: 'button' })
   }
 

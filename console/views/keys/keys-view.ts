@@ -2,11 +2,14 @@ import { writeAddress } from '../../data/address.js'
 import { type ByteString, fromText, toText } from '../../data/byte-string.js'
 import { ORDERS, SEARCH_SCOPES } from '../../data/keys/key-match.js'
 import { nameOfKey } from '../../data/keys/key-name.js'
+import type { KeyScope } from '../../data/keys/key-scope.js'
+import { jobsOf } from '../../jobs/job-list.js'
 import { KeyReader } from '../../member/key-reader.js'
 import { button, h, link } from '../../page/elements.js'
 import type { Parameters, View, ViewOptions } from '../../page/view.js'
 import { KeyDetail } from '../key-detail/key-detail.js'
 import { bookmarksBox } from './bookmarks-box.js'
+import { restoreKeys } from './bulk/restore-keys.js'
 import { createKey } from './key-dialogs.js'
 import {
   addressOfLocation,
@@ -18,7 +21,7 @@ import {
 import { KeyResults } from './key-results.js'
 import { type KeyLocation, type KeySearch, locationForm, searchForm } from './key-search.js'
 import { KeyTree } from './key-tree.js'
-import { prefixActions } from './prefix-actions.js'
+import { prefixActions, type ShownList } from './prefix-actions.js'
 
 const SUGGESTIONS = 20
 
@@ -39,10 +42,11 @@ export function createKeysView(options: ViewOptions): View {
   let tree: KeyTree | KeyResults | undefined
   let searching = new AbortController()
   signal.addEventListener('abort', () => searching.abort())
-  /** Aborts when another key is shown. */
+  /** Aborts at each navigation within the view. */
   let openKey = new AbortController()
   /** The parameters for which the tree was built. */
   let treeOf = ''
+  let isReloading = false
   let openFolders = new Set<ByteString>()
   /** The revision to which the last typed time resolved. */
   let timed: TimedRevision | undefined
@@ -148,6 +152,7 @@ export function createKeysView(options: ViewOptions): View {
         onTreeChanged: showTree,
         onValueChanged: () => tree?.refresh(key),
         onPin: bookmarks.refresh,
+        onRestore: () => restore({ key }),
         onCopy,
       }).element,
     )
@@ -161,15 +166,31 @@ export function createKeysView(options: ViewOptions): View {
   }
   const exactness = (): string | undefined =>
     timed?.revision === shown.rev ? timed?.exactness : undefined
+  const shownList = (): ShownList => {
+    const search = searchIn(shown)
+    return {
+      scope: { prefix: shown.prefix ?? '', search: search?.text ? search : undefined },
+      revision: shown.rev,
+      isSerializable: shown.own !== undefined,
+      signal: AbortSignal.any([signal, openKey.signal]),
+    }
+  }
+  const restore = async (scope: KeyScope): Promise<void> => {
+    const past = { scope, revision: shown.rev ?? '', exactness: exactness(), isUndo: false }
+    if (await restoreKeys({ page, signal: shownList().signal }, past)) {
+      page.go(writeAddress('keys', { ...shown, rev: undefined }))
+    }
+  }
+  /** Reads the list again, even if the address names the list that is shown. */
+  const reloadAt = (address: string): void => {
+    isReloading = true
+    page.go(address)
+  }
   const goTo = async (wanted: KeyLocation): Promise<void> => {
     timed = await revisionOfTime(options, wanted.rev)
-    page.go(
-      await addressOfLocation(
-        options,
-        { ...wanted, rev: timed?.revision ?? wanted.rev },
-        shown.own,
-      ),
-    )
+    const rev = timed?.revision ?? wanted.rev
+    const address = await addressOfLocation(options, { ...wanted, rev }, shown.own)
+    if (!signal.aborted) reloadAt(address)
   }
   const locationBar = locationForm({
     onShow: (wanted) => void goTo(wanted),
@@ -184,22 +205,15 @@ export function createKeysView(options: ViewOptions): View {
     const { prefix, by, rev, own } = shown
     const sort = order === 'name' ? undefined : order
     const within = searched === 'names' ? undefined : searched
-    page.go(writeAddress('keys', { prefix, by, rev, own, find: fromText(text), in: within, sort }))
+    reloadAt(writeAddress('keys', { prefix, by, rev, own, find: fromText(text), in: within, sort }))
   })
   const bookmarks = bookmarksBox(page.session)
   const newKey = button('New key…', () => create({ key: shown.prefix ?? '' }), {
     class: 'primary',
     'aria-keyshortcuts': 'n',
   })
-  const actions = prefixActions({
-    ...options,
-    shown: () => shown,
-    exactness,
-    onChanged: () => {
-      showTree()
-      showKey()
-    },
-  })
+  const actions = prefixActions({ ...options, shown: shownList, onRestore: restore })
+  jobsOf(page).onKeysWritten(showTree, signal)
   const element = h(
     'div',
     { class: 'keys' },
@@ -208,7 +222,6 @@ export function createKeysView(options: ViewOptions): View {
     search.form,
     h('div', { class: 'bar' }, newKey, ...actions.buttons),
     timeNote,
-    actions.undo,
     h(
       'div',
       { class: 'panes' },
@@ -220,7 +233,8 @@ export function createKeysView(options: ViewOptions): View {
     element,
     show(parameters) {
       // Navigating to the same parameters again means refresh.
-      const isAgain = JSON.stringify(parameters) === JSON.stringify(shown)
+      const isAgain = isReloading || JSON.stringify(parameters) === JSON.stringify(shown)
+      isReloading = false
       shown = parameters
       const { prefix = '', rev = '', key, own } = shown
       const wantedSearch = searchIn(parameters)
@@ -237,7 +251,8 @@ export function createKeysView(options: ViewOptions): View {
       }
       treeOf = wanted
       const isRevealed = wantedSearch === undefined && key !== undefined && reveal(key)
-      if (isNew || isRevealed || isAgain) showTree()
+      const isUnlisted = key !== undefined && tree instanceof KeyTree && !tree.has(key)
+      if (isNew || isRevealed || isUnlisted || isAgain) showTree()
       showKey()
     },
   }

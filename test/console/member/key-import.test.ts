@@ -7,6 +7,7 @@ import { decodeTextFile } from '../../../console/data/files/file-text.js'
 import { readImport } from '../../../console/data/files/import-entries.js'
 import { exportKeys } from '../../../console/member/key-export.js'
 import { planImport, runImport } from '../../../console/member/key-import.js'
+import { RepeatingCalls } from '../../../console/member/lost-response.js'
 import { SmallStore } from './small-store.js'
 
 const { signal } = new AbortController()
@@ -20,11 +21,10 @@ test.each(['CSV', 'JSON'] as const)('an export as %s is imported byte for byte',
   store.set('empty', '')
   store.set('marks', "''-1")
   for (let at = 0; at < 120; at++) store.set(`many/${at}`, `${at}`)
-  const place = { calls: store.calls, signal, prefix: '' }
-  const file = await exportKeys({ ...place, form, onProgress })
+  const file = await exportKeys({ prefix: '' }, { calls: store.calls, signal, form, onProgress })
   const { entries } = readImport(await file.text(), 'file')
   const other = new SmallStore()
-  const options = { calls: other.calls, signal, onProgress }
+  const options = { calls: new RepeatingCalls(other.calls), signal, onProgress }
   const plan = await planImport(entries, options)
   expect(plan).toMatchObject({ created: 125, changed: 0, same: 0 })
   expect(plan.shown).toHaveLength(100)
@@ -48,7 +48,7 @@ test.each(['CSV', 'JSON'] as const)('any keys survive an export as %s', (form) =
   const roundTrip = fc.asyncProperty(pairs, async (given) => {
     const store = new SmallStore()
     for (const [key, value] of given) store.set(key, value)
-    const file = await exportKeys({ calls: store.calls, signal, prefix: '', form, onProgress })
+    const file = await exportKeys({ prefix: '' }, { calls: store.calls, signal, form, onProgress })
     const text = decodeTextFile(new Uint8Array(await file.arrayBuffer()))
     const { entries } = readImport(text, 'file')
     expect(Object.fromEntries(entries.map(({ key, value }) => [key, value]))).toEqual(store.all())
@@ -58,7 +58,7 @@ test.each(['CSV', 'JSON'] as const)('any keys survive an export as %s', (form) =
 
 test('an import stops at the batch with a key that changed since the preview', async () => {
   const store = new SmallStore()
-  const options = { calls: store.calls, signal, onProgress }
+  const options = { calls: new RepeatingCalls(store.calls), signal, onProgress }
   store.set('key150', 'old', '7')
   const entries = Array.from({ length: 250 }, (_, at) => ({ key: `key${at}`, value: 'new' }))
   const plan = await planImport(entries, options)

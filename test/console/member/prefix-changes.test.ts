@@ -1,50 +1,74 @@
-// Goal: many keys are copied and moved without loss, and concurrent changes are never
-// overwritten. Method: a small fake store with all revisions.
+// Goal: many keys are copied and moved without loss, concurrent changes are never overwritten, and
+// a repeated action finishes the first one. Method: a small fake store with all revisions.
 import { expect, test } from 'vitest'
+import { selectKeys } from '../../../console/member/key-selection.js'
+import { RepeatingCalls } from '../../../console/member/lost-response.js'
 import { CallFailure } from '../../../console/member/member-client.js'
-import { copyPrefix } from '../../../console/member/prefix-copy.js'
+import { copySelection } from '../../../console/member/prefix-copy.js'
 import { SmallStore } from './small-store.js'
 
 const { signal } = new AbortController()
 
+/** `meanwhile` runs between the count and the confirmation. */
+async function transfer(
+  store: SmallStore,
+  request: Readonly<{ prefix: string; target: string; isMove: boolean; meanwhile?: () => void }>,
+) {
+  const calls = new RepeatingCalls(store.calls, { timeoutMs: 0 })
+  const options = { ...request, calls, signal, onProgress: () => undefined }
+  const selection = await selectKeys({ prefix: request.prefix }, options)
+  request.meanwhile?.()
+  return copySelection(selection, options)
+}
+
 test('a copy drops leases, a move keeps them, and neither overwrites a key', async () => {
   const store = new SmallStore()
-  const { calls } = store
   store.set('a/1', 'one', '7')
   store.set('a/2', 'two')
   store.set('ab', 'other')
-  const place = { calls, signal, prefix: 'a/' }
-  expect(await copyPrefix({ ...place, target: 'b/', isMove: false })).toBe(2)
-  expect(store.all()).toEqual({
-    'a/1': 'one',
-    'a/2': 'two',
-    ab: 'other',
-    'b/1': 'one',
-    'b/2': 'two',
-  })
+  const to = (target: string, isMove: boolean) => transfer(store, { prefix: 'a/', target, isMove })
+  expect(await to('b/', false)).toMatchObject({ written: 2 })
+  const copies = { ab: 'other', 'b/1': 'one', 'b/2': 'two' }
+  expect(store.all()).toEqual({ 'a/1': 'one', 'a/2': 'two', ...copies })
   expect(store.leaseOf('b/1')).toBeUndefined()
-  await expect(copyPrefix({ ...place, target: 'b/', isMove: true })).rejects.toThrow(
-    '2 target keys already exist: b/1, b/2',
-  )
-  await expect(copyPrefix({ ...place, target: 'a/', isMove: true })).rejects.toThrow(/already/)
-  expect(await copyPrefix({ ...place, target: 'c/', isMove: true })).toBe(2)
-  expect(store.all()).toEqual({
-    ab: 'other',
-    'b/1': 'one',
-    'b/2': 'two',
-    'c/1': 'one',
-    'c/2': 'two',
-  })
+  await expect(to('b/', true)).rejects.toThrow('2 target keys already exist: b/1, b/2')
+  store.set('d/2', 'theirs')
+  await expect(to('d/', false)).rejects.toThrow('1 target key already exists: d/2')
+  expect(await to('c/', true)).toMatchObject({ written: 2 })
+  expect(store.all()).toEqual({ ...copies, 'c/1': 'one', 'c/2': 'two', 'd/2': 'theirs' })
   expect(store.leaseOf('c/1')).toBe('7')
 })
 
-/** 120 keys, which take three transactions to move. */
-function manyKeys() {
+test('a move leaves the keys that were created after the count', async () => {
+  const store = new SmallStore()
+  store.set('a/1', 'old')
+  const meanwhile = (): void => {
+    store.set('a/1', 'updated')
+    store.set('a/2', 'unseen')
+  }
+  const report = await transfer(store, { prefix: 'a/', target: 'b/', isMove: true, meanwhile })
+  expect(report).toEqual({ written: 1, atTarget: 0, newer: 1 })
+  expect(store.all()).toEqual({ 'a/2': 'unseen', 'b/1': 'updated' })
+})
+
+test('a move that could not be repeated, or that would leave no name, is rejected', async () => {
+  const store = new SmallStore()
+  for (const key of ['m/old/a', 'm/old/old/x']) store.set(key, '')
+  await expect(transfer(store, { prefix: 'm/old/', target: 'm/', isMove: true })).rejects.toThrow(
+    'Nothing was moved, because m/old/old/x would become m/old/x',
+  )
+  await expect(transfer(store, { prefix: 'm/old/a', target: '', isMove: true })).rejects.toThrow(
+    'would get an empty name',
+  )
+  expect(Object.keys(store.all())).toEqual(['m/old/a', 'm/old/old/x'])
+})
+
+/** 120 keys, which take three transactions to move and two to copy. */
+function manyKeys(target = 'new/', isMove = true) {
   const store = new SmallStore()
   for (let at = 100; at < 220; at++) store.set(`old/${at}`, 'x')
-  const move = () =>
-    copyPrefix({ calls: store.calls, signal, prefix: 'old/', target: 'new/', isMove: true })
-  const moved = () => Object.keys(store.all()).filter((key) => key.startsWith('new/'))
+  const move = () => transfer(store, { prefix: 'old/', target, isMove })
+  const moved = () => Object.keys(store.all()).filter((key) => key.startsWith(target))
   return { store, move, moved }
 }
 
@@ -61,20 +85,26 @@ test('a move that stops halfway says which keys moved, and can be repeated', asy
   const { store, move, moved } = manyKeys()
   store.beforeWrite = () => store.set('old/160', 'theirs')
   await expect(move()).rejects.toThrow(
-    '50 of 120 keys were moved: all keys up to and including old/149 (now new/149). The remaining keys were not moved.',
+    '50 of 120 keys were moved, up to new/149. Cause: Another client has changed',
   )
   expect([moved().length, moved().at(-1)]).toEqual([50, 'new/149'])
   store.beforeWrite = () => undefined
-  expect(await move()).toBe(70)
+  expect(await move()).toMatchObject({ written: 70 })
   expect(store.all()['new/160']).toBe('theirs')
 })
 
-test('a move says which keys are in doubt after a lost response', async () => {
-  const { store, move, moved } = manyKeys()
-  store.beforeWrite = () => {
-    if (moved().length > 0) throw new CallFailure('unreachable', 'The member is not responding.')
+test.each([
+  ['move', 'new/', 50],
+  ['move', 'old/sub/', 50],
+  ['copy', 'new/', 100],
+  ['copy', 'old/sub/', 100],
+])('a %s to %s reports keys in doubt, and a repetition finishes it', async (kind, to, count) => {
+  const { store, move, moved } = manyKeys(to, kind === 'move')
+  store.afterWrite = () => {
+    throw new CallFailure('unreachable', 'The member is not responding.')
   }
-  await expect(move()).rejects.toThrow(
-    'The next 50 keys, up to old/199, were either all moved or not at all',
-  )
+  await expect(move()).rejects.toThrow(`The outcome for the next ${count} keys is unknown.`)
+  store.afterWrite = () => undefined
+  expect(await move()).toMatchObject({ written: 120 - count })
+  expect(moved()).toEqual(Array.from({ length: 120 }, (_, at) => `${to}${100 + at}`))
 })

@@ -1,5 +1,5 @@
 import { fromBase64, toBase64 } from '../../../console/data/byte-string.js'
-import type { MemberClient } from '../../../console/member/member-client.js'
+import type { Calls } from '../../../console/member/lost-response.js'
 import type { KeyValue } from '../../../console/member/messages.js'
 
 interface Range {
@@ -20,10 +20,12 @@ interface Txn {
 /** A mock of the KV calls that the console makes, with a copy of the keys for each revision. */
 export class SmallStore {
   /** By revision, from 1 on. */
-  readonly #states: ReadonlyMap<string, KeyValue>[] = [new Map(), new Map()]
+  readonly #states: Map<string, KeyValue>[] = [new Map(), new Map()]
   readonly transactions: Txn[] = []
   /** Runs before each transaction that writes. */
   beforeWrite: () => void = () => undefined
+  /** Runs after such a transaction. It throws to lose the response. */
+  afterWrite: () => void = () => undefined
 
   get revision(): number {
     return this.#states.length - 1
@@ -34,12 +36,18 @@ export class SmallStore {
       if (path === 'kv/range') return this.#range(body as Range)
       return this.#txn(body as Txn)
     },
-  } as unknown as MemberClient
+  } as Calls
 
   /** Undefined deletes the key. */
   set(key: string, value: string | undefined, lease?: string): void {
-    const next = new Map(this.#states.at(-1))
-    const mod_revision = String(this.revision + 1)
+    this.#states.push(new Map(this.#states.at(-1)))
+    this.#amend(key, value, lease)
+  }
+
+  /** Changes a key within the newest revision. */
+  #amend(key: string, value: string | undefined, lease?: string): void {
+    const next = this.#states.at(-1) ?? new Map<string, KeyValue>()
+    const mod_revision = String(this.revision)
     const create_revision = next.get(key)?.create_revision ?? mod_revision
     const held = lease === undefined || lease === '0' ? {} : { lease }
     const entry = {
@@ -50,7 +58,6 @@ export class SmallStore {
     }
     if (value === undefined) next.delete(key)
     else next.set(key, { ...entry, ...held })
-    this.#states.push(next)
   }
 
   all(): Record<string, string> {
@@ -85,10 +92,12 @@ export class SmallStore {
     const responses = txn.success.map(({ request_range: range }) => ({
       ...(range !== undefined && { response_range: this.#range(range) }),
     }))
+    if (succeeded && txn.compare !== undefined) this.#states.push(new Map(state))
     for (const { request_put: put, request_delete_range: range } of succeeded ? txn.success : []) {
-      if (put !== undefined) this.set(fromBase64(put.key), fromBase64(put.value), put.lease)
-      if (range !== undefined) this.set(fromBase64(range.key), undefined)
+      if (put !== undefined) this.#amend(fromBase64(put.key), fromBase64(put.value), put.lease)
+      if (range !== undefined) this.#amend(fromBase64(range.key), undefined)
     }
+    if (txn.compare !== undefined) this.afterWrite()
     return { header: { revision: String(this.revision) }, succeeded, responses }
   }
 }

@@ -141,8 +141,9 @@ describeWith(['daemon', 'chromium'], 'the charts of three members', () => {
       },
       60_000,
     )
-    await other.getByRole('button', { name: 'Restore…' }).click()
+    await other.getByRole('button', { name: 'Restore all…' }).click()
     await other.getByRole('dialog').getByText(`Revision ${revision} is the state`).waitFor()
+    await other.getByLabel('Type 1 to confirm').fill('1')
     await other.getByRole('button', { name: 'Restore', exact: true }).click()
     await other.getByText('1 key restored.').waitFor()
     expect(await cluster.ctl(['get', '--print-value-only', key])).toBe('x'.repeat(500))
@@ -194,6 +195,9 @@ describeWith(['daemon', 'chromium'], 'the charts of three members', () => {
     await page.getByLabel('User', { exact: true }).fill('root')
     await page.getByLabel('Password').fill('pw')
     await press('Sign in')
+    // Signing out has removed the previous user's parameters from the address.
+    await page.getByRole('button', { name: 'Sign out' }).waitFor()
+    await open('#/space?on=1')
     await see('2,001 keys')
     expect(failures).toEqual([])
     expect(await page.locator('img').count()).toBe(0)

@@ -134,17 +134,15 @@ describeWith(['daemon', 'chromium'], 'the console', () => {
     await press('Cancel')
   })
 
-  test('warns that a deletion exceeds the search, and undoes it with live leases only', async () => {
+  test('undoes a deletion with live leases only', async () => {
     const grant = async () => (await call('lease/grant', { TTL: 600 })).ID
     const [alive, revoked] = [await grant(), await grant()]
     await put('locks/alive', '1', { lease: alive })
     await put('locks/revoked', '1', { lease: revoked })
     await put('locks/taken', 'mine')
-    await open('#/keys?prefix=locks/&find=alive')
-    await see('1 of 3 keys found')
+    await open('#/keys?prefix=locks/')
     await press('More')
     await press('Delete all…')
-    await see('The search does not limit this action.')
     await page.getByLabel('Type 3 to confirm').fill('3')
     await page.getByRole('dialog').getByRole('button', { name: 'Delete' }).click()
     await see('3 keys deleted.')

@@ -1,0 +1,66 @@
+import { sanitizeFileName } from '../../data/files/file-name.js'
+import { sizeText } from '../../data/format-numbers.js'
+import { type Job, jobsOf } from '../../jobs/job-list.js'
+import { needsV2User, readSnapshot } from '../../member/snapshot-reader.js'
+import { button, download, h } from '../../page/elements.js'
+import { showFormDialog } from '../../page/form-dialog.js'
+import { messageOf, type Page } from '../../page/view.js'
+
+type ReadOptions = Parameters<typeof readSnapshot>[0]
+
+/** Starts a job that saves a snapshot of the member. A stream cannot be resumed, only repeated. */
+export function startSnapshotDownload(page: Page, memberName: string): void {
+  const job: Job = {
+    title: `Download a snapshot of ${memberName}`,
+    writesKeys: false,
+    async run({ signal, progress }) {
+      const onProgress = (received: number, total: number): void =>
+        progress(`${sizeText(received)} of ${sizeText(total)}`, received / total)
+      const options = { calls: page.calls, signal, onProgress }
+      const blob = await readSnapshot(options)
+        .catch((error: unknown) =>
+          needsV2User(error) ? readAsV2User(options) : Promise.reject(error),
+        )
+        .catch((error: unknown) => {
+          throw new Error(`Nothing was saved. Cause: ${messageOf(error)}`, { cause: error })
+        })
+      const time = new Date().toISOString().slice(0, 19).replace(/\D/g, '-')
+      const name = `etcd-${sanitizeFileName(memberName)}-${time}.db`
+      download(name, [blob])
+      return `${sizeText(blob.size)} saved as ${name}.`
+    },
+    nextSteps: (isComplete) => [
+      !isComplete && button('Try again', async () => jobsOf(page).start(job)),
+    ],
+  }
+  jobsOf(page).start(job)
+}
+
+/** The dialog closes at the first chunk, which shows that the member has accepted the user. */
+async function readAsV2User(options: ReadOptions): Promise<Blob> {
+  let reading: Promise<Blob> | undefined
+  const isAccepted = await showFormDialog({
+    title: 'Sign in to the v2 API',
+    text: [
+      h('p', {}, 'A snapshot contains the v2 data, so it needs a v2 user with the root role.'),
+    ],
+    fields: [
+      { name: 'name', label: 'User', value: 'root' },
+      { name: 'password', label: 'Password', type: 'password' },
+    ],
+    action: 'Download',
+    submit: ({ name = '', password = '' }) =>
+      new Promise<void>((resolve, reject) => {
+        const onProgress: ReadOptions['onProgress'] = (received, total) => {
+          resolve()
+          options.onProgress(received, total)
+        }
+        reading = readSnapshot({ ...options, onProgress, v2User: { name, password } })
+        reading.catch((error: unknown) =>
+          reject(needsV2User(error) ? new Error('Wrong password, or not a v2 root user.') : error),
+        )
+      }),
+  })
+  if (!isAccepted || reading === undefined) throw new Error('No v2 user has signed in.')
+  return reading
+}

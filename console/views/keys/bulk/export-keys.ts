@@ -1,0 +1,43 @@
+import { fileNameOf } from '../../../data/files/file-name.js'
+import { IMPORT_BYTES_MAX } from '../../../data/files/import-file.js'
+import { countOf, countText, sizeText } from '../../../data/format-numbers.js'
+import { type ListScope, scopeText } from '../../../data/keys/key-scope.js'
+import { type Job, jobsOf } from '../../../jobs/job-list.js'
+import { type ExportFormat, exportKeys } from '../../../member/key-export.js'
+import { button, download } from '../../../page/elements.js'
+import type { Page } from '../../../page/view.js'
+
+interface ExportRequest {
+  readonly scope: ListScope
+  readonly form: ExportFormat
+  /** Undefined = the current revision. */
+  readonly revision: string | undefined
+  readonly isSerializable: boolean
+}
+
+/** Starts a job that saves the keys of a scope as a file. */
+export function startExport(page: Page, request: ExportRequest): void {
+  const { scope, form, revision } = request
+  const at = revision === undefined ? '' : ` at revision ${countText(revision)}`
+  const name = `${scope.prefix === '' ? 'keys' : fileNameOf(scope.prefix)}.${form.toLowerCase()}`
+  const job: Job = {
+    title: `Export ${scopeText(scope)}${at}`,
+    writesKeys: false,
+    async run({ calls, signal, progress }) {
+      let count = 0
+      const onProgress = (keys: number, share: number): void => {
+        count = keys
+        progress(`${countOf(keys, 'key')} read…`, share)
+      }
+      const file = await exportKeys(scope, { ...request, calls, signal, onProgress })
+      download(name, [file])
+      const result = `${countOf(count, 'key')} exported to ${name}.`
+      if (file.size <= IMPORT_BYTES_MAX) return result
+      return `${result} The console cannot import it, because it exceeds ${sizeText(IMPORT_BYTES_MAX)}.`
+    },
+    nextSteps: (isComplete) => [
+      !isComplete && button('Try again', async () => jobsOf(page).start(job)),
+    ],
+  }
+  jobsOf(page).start(job)
+}
