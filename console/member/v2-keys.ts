@@ -1,7 +1,7 @@
 import { V3_ROOT_NEEDED } from '../../src/base/v2/auth-errors.js'
 import { type ByteString, fromText, toBase64 } from '../data/byte-string.js'
 import { CallFailure, type MemberClient } from './member-client.js'
-import { CREDENTIALS_HEADER } from './responses.js'
+import { CREDENTIALS_HEADER, failureOf, failureOfText } from './responses.js'
 
 /** A key or a directory of the v2 API. */
 export interface V2Node {
@@ -35,13 +35,14 @@ interface V2Response {
 const COMPARE_FAILED = 101
 const ALREADY_EXISTS = 105
 const NEEDS_USER = 110
+const RAFT_INTERNAL = 300
 /** The error message of the v2 endpoints other than `/v2/keys`. */
 const NO_USER = 'Insufficient credentials'
+const NOT_FOUND = 'Key not found'
 const NEEDS_ROOT = 'Only a user with the root role may use v2 keys.'
 /** Clearer replacements for the API's error messages. */
 const MESSAGES: Readonly<Record<number, string>> = {
-  [COMPARE_FAILED]:
-    'Nothing was done, because another client has changed the key. Reload it and try again.',
+  [COMPARE_FAILED]: 'Nothing was done, because another client has changed the key.',
   [ALREADY_EXISTS]: 'This key already exists.',
 }
 
@@ -69,11 +70,19 @@ export class V2Keys {
     this.#options = options
   }
 
-  read(path: string, signal: AbortSignal): Promise<V2Node> {
-    return this.#request({ method: 'GET', path, query: { sorted: 'true' } }, signal)
+  /** Undefined = there is no such node. A quorum read includes all completed writes. */
+  async read(
+    path: string,
+    { signal, isQuorum = false }: Readonly<{ signal?: AbortSignal; isQuorum?: boolean }>,
+  ): Promise<V2Node | undefined> {
+    const query = { sorted: 'true', ...(isQuorum && { quorum: 'true' }) }
+    return this.#request({ method: 'GET', path, query }, signal).catch((error: unknown) => {
+      if (error instanceof CallFailure && error.message.startsWith(NOT_FOUND)) return undefined
+      throw error
+    })
   }
 
-  /** Sends a write. Rejects with the reason if nothing was changed. */
+  /** Sends a write once. See `V2Writer` for conflicts and lost responses. */
   change(request: V2Request): Promise<V2Node> {
     return this.#request(request)
   }
@@ -148,9 +157,11 @@ function nodeOf(status: number, text: string): V2Node {
     response = JSON.parse(text) as V2Response
   } catch {
     // Not JSON: the response came from a proxy.
+    if (status >= 500) throw failureOf(status, text)
   }
   const { node, message, cause = '', errorCode = 0 } = response
   if (node !== undefined) return node
+  if (errorCode === RAFT_INTERNAL && cause !== '') throw failureOfText(cause)
   const plain = message ?? (text.trim().slice(0, 300) || `HTTP ${status}`)
   const reason = MESSAGES[errorCode] ?? (cause === '' ? plain : `${plain}: ${cause}`)
   const needsUser = status === 401 || errorCode === NEEDS_USER || plain.startsWith(NO_USER)

@@ -1,12 +1,17 @@
 import { fromText } from '../../data/byte-string.js'
+import { countText } from '../../data/format-numbers.js'
 import { editedText, editFormatOf, valueOfEdited } from '../../data/values/edited-text.js'
 import type { V2Keys, V2Node } from '../../member/v2-keys.js'
+import { V2Conflict, V2Writer } from '../../member/v2-writer.js'
 import { h } from '../../page/elements.js'
 import { type FormField, showFormDialog } from '../../page/form-dialog.js'
 import type { Page } from '../../page/view.js'
 
 /** The character that a member substitutes for invalid UTF-8. */
 const REPLACEMENT_CHARACTER = '\ufffd'
+const PREVIEW_CHARACTERS = 200
+/** 100 years. As in etcd, an expiry after the year 2262 overflows without an error. */
+const TTL_SECONDS_MAX = 100 * 365 * 86_400
 
 const TTL: FormField = {
   name: 'ttl',
@@ -30,8 +35,42 @@ const parentOf = (path: string): string => partsOf(path).slice(0, -1).join('/')
 export const isEditable = ({ value = '' }: V2Node): boolean =>
   !value.includes(REPLACEMENT_CHARACTER)
 
+/** Truncates a long value and states its full length. */
+export const previewOf = (value: string): string =>
+  value.length > PREVIEW_CHARACTERS
+    ? `${value.slice(0, PREVIEW_CHARACTERS)}… (${countText(value.length)} characters in total)`
+    : value
+
+function checkedTtl(text = ''): string {
+  if (Number(text) <= TTL_SECONDS_MAX) return text
+  throw new Error(`A TTL can be at most ${countText(TTL_SECONDS_MAX)} seconds (100 years).`)
+}
+
+/** A label shows a name without its trailing and repeated spaces. */
+const asDisplayed = (name: string): string => name.replace(/\s+/g, ' ').trim()
+
+/**
+ * Runs the writes of one dialog. After a conflict, the error shows the other client's value, and
+ * the next write applies to that version.
+ */
+function versionGuard(shown: V2Node, action: string) {
+  let seen = shown
+  return async (write: (seen: V2Node) => Promise<void>): Promise<void> => {
+    try {
+      await write(seen)
+    } catch (error) {
+      const now = error instanceof V2Conflict ? error.now : undefined
+      if (!(error instanceof V2Conflict) || now === undefined || now.dir === true) throw error
+      seen = now
+      const value = `Its value is now “${previewOf(now.value ?? '')}”.`
+      throw new Error(`${error.message} ${value} Click “${action}” again to proceed anyway.`)
+    }
+  }
+}
+
 /** The dialogs that change keys and directories of the v2 API. */
 export function v2Dialogs({ page, keys, onDone }: V2DialogsOptions) {
+  const newWriter = (): V2Writer => new V2Writer(keys, page.calls)
   const pathField = (path: string): FormField => ({
     name: 'key',
     label: 'Key',
@@ -39,6 +78,7 @@ export function v2Dialogs({ page, keys, onDone }: V2DialogsOptions) {
   })
   return {
     async createKey(folder: string): Promise<void> {
+      const writer = newWriter()
       let path = ''
       const isDone = await showFormDialog({
         title: 'New key',
@@ -48,11 +88,10 @@ export function v2Dialogs({ page, keys, onDone }: V2DialogsOptions) {
           TTL,
         ],
         action: 'Create',
-        submit: ({ key = '', value = '', ttl = '' }) => {
+        submit: async ({ key = '', value = '', ttl }) => {
           path = partsOf(key).join('/')
           const text = fromText(value.replaceAll('\r\n', '\n'))
-          const body = { value: text, ...(ttl !== '' && { ttl }) }
-          return keys.change({ method: 'PUT', path, query: { prevExist: 'false' }, body })
+          await writer.create(path, { value: text, ttl: checkedTtl(ttl) })
         },
       })
       if (!isDone) return
@@ -61,16 +100,15 @@ export function v2Dialogs({ page, keys, onDone }: V2DialogsOptions) {
     },
 
     async createFolder(folder: string): Promise<void> {
+      const writer = newWriter()
       let path = ''
       const isDone = await showFormDialog({
         title: 'New directory',
         fields: [pathField(folder), TTL],
         action: 'Create',
-        submit: ({ key = '', ttl = '' }) => {
+        submit: async ({ key = '', ttl }) => {
           path = partsOf(key).join('/')
-          const body = ttl === '' ? {} : { ttl }
-          const query = { dir: 'true', prevExist: 'false' }
-          return keys.change({ method: 'PUT', path, query, body })
+          await writer.create(path, { ttl: checkedTtl(ttl) })
         },
       })
       if (!isDone) return
@@ -79,9 +117,10 @@ export function v2Dialogs({ page, keys, onDone }: V2DialogsOptions) {
     },
 
     async edit(node: V2Node): Promise<void> {
-      const { key = '', value = '', ttl, modifiedIndex = 0 } = node
-      const path = partsOf(key).join('/')
+      const { key = '', value = '' } = node
+      const [writer, guard] = [newWriter(), versionGuard(node, 'Save')]
       const form = editFormatOf(fromText(value))
+      const shownTtl = String(node.ttl ?? '')
       const isDone = await showFormDialog({
         title: 'Change the value',
         text: [h('p', { class: 'key-name' }, key)],
@@ -93,45 +132,42 @@ export function v2Dialogs({ page, keys, onDone }: V2DialogsOptions) {
             isOptional: true,
             value: editedText(form, fromText(value)),
           },
-          { ...TTL, value: ttl === undefined ? '' : String(ttl) },
+          { ...TTL, value: shownTtl, hint: 'Leave it unchanged to keep the expiry time.' },
         ],
         action: 'Save',
         submit: async (given) => {
-          const text = (given.value ?? '').replaceAll('\r\n', '\n')
-          const body = { value: valueOfEdited(form, text), ...(given.ttl && { ttl: given.ttl }) }
-          const query = { prevIndex: String(modifiedIndex) }
-          await keys.change({ method: 'PUT', path, query, body })
+          const edited = valueOfEdited(form, (given.value ?? '').replaceAll('\r\n', '\n'))
+          const ttl = given.ttl === shownTtl ? undefined : checkedTtl(given.ttl)
+          await guard((seen) => writer.setValue(seen, { value: edited, ttl }))
         },
       })
       if (!isDone) return
       page.notify('The value was saved.')
-      onDone(path)
+      onDone(partsOf(key).join('/'))
     },
 
-    async setFolderTtl({ key = '', ttl }: V2Node): Promise<void> {
-      const path = partsOf(key).join('/')
+    async setFolderTtl(node: V2Node): Promise<void> {
+      const { key = '' } = node
+      const writer = newWriter()
       const isDone = await showFormDialog({
         title: 'TTL of the directory',
         text: [h('p', { class: 'key-name' }, key)],
         fields: [
           {
             ...TTL,
-            value: ttl === undefined ? '' : String(ttl),
+            value: String(node.ttl ?? ''),
             hint: 'The directory and its contents are deleted after this time. Leave empty for no TTL.',
           },
         ],
         action: 'Save',
-        submit: (given) => {
-          const body = { ttl: given.ttl ?? '' }
-          const query = { dir: 'true', prevExist: 'true' }
-          return keys.change({ method: 'PUT', path, query, body })
-        },
+        submit: async ({ ttl }) => writer.setDirectoryTtl(node, checkedTtl(ttl)),
       })
-      if (isDone) onDone(path)
+      if (isDone) onDone(partsOf(key).join('/'))
     },
 
-    async remove({ key = '', modifiedIndex = 0 }: V2Node): Promise<void> {
-      const path = partsOf(key).join('/')
+    async remove(node: V2Node): Promise<void> {
+      const { key = '' } = node
+      const [writer, guard] = [newWriter(), versionGuard(node, 'Delete')]
       const isDone = await showFormDialog({
         title: 'Delete this key?',
         text: [
@@ -140,18 +176,16 @@ export function v2Dialogs({ page, keys, onDone }: V2DialogsOptions) {
         ],
         action: 'Delete',
         isDangerous: true,
-        submit: () => {
-          const query = { prevIndex: String(modifiedIndex) }
-          return keys.change({ method: 'DELETE', path, query })
-        },
+        submit: () => guard((seen) => writer.delete(seen)),
       })
       if (!isDone) return
       page.notify('The key was deleted.')
-      onDone(parentOf(path))
+      onDone(parentOf(key))
     },
 
-    async removeFolder({ key = '' }: V2Node): Promise<void> {
-      const path = partsOf(key).join('/')
+    async removeFolder(node: V2Node): Promise<void> {
+      const { key = '' } = node
+      const writer = newWriter()
       const isDone = await showFormDialog({
         title: 'Delete this directory?',
         text: [
@@ -161,14 +195,14 @@ export function v2Dialogs({ page, keys, onDone }: V2DialogsOptions) {
         fields: [{ name: 'name', label: `Type ${key} to confirm` }],
         action: 'Delete',
         isDangerous: true,
-        submit: async ({ name }) => {
-          if (name?.trim() !== key) throw new Error('The name does not match.')
-          await keys.change({ method: 'DELETE', path, query: { dir: 'true', recursive: 'true' } })
+        submit: async ({ name = '' }) => {
+          if (asDisplayed(name) !== asDisplayed(key)) throw new Error('The name does not match.')
+          await writer.delete(node)
         },
       })
       if (!isDone) return
       page.notify('The directory was deleted.')
-      onDone(parentOf(path))
+      onDone(parentOf(key))
     },
   }
 }

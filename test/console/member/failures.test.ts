@@ -66,17 +66,21 @@ test('v2 errors include their cause', async () => {
   const keys = new V2Keys({ calls, signIn: async () => false })
   const { signal } = new AbortController()
   answerWith(404, '{"errorCode":100,"message":"Key not found","cause":"/a","index":7}')
-  expect((await failureOf(keys.read('a', signal)))?.message).toBe('Key not found: /a')
+  const deletion = keys.change({ method: 'DELETE', path: 'a', query: {} })
+  expect((await failureOf(deletion))?.message).toBe('Key not found: /a')
+  expect(await keys.read('a', { signal })).toBeUndefined()
   answerWith(412, '{"errorCode":101,"message":"Compare failed","cause":"[7 != 8]","index":7}')
-  expect((await failureOf(keys.read('a', signal)))?.message).toMatch(/another client has changed/)
+  expect((await failureOf(keys.read('a', { signal })))?.message).toMatch(
+    /another client has changed/,
+  )
   answerWith(500, 'out of order')
-  expect((await failureOf(keys.read('a', signal)))?.message).toBe('out of order')
+  expect((await failureOf(keys.read('a', { signal })))?.message).toBe('out of order')
 })
 
 test('declining the v2 login does not prompt for a v3 login', async () => {
   const keys = new V2Keys({ calls, signIn: async () => false })
   answerWith(401, '{"message":"Insufficient credentials"}')
-  const failure = await failureOf(keys.read('a', new AbortController().signal))
+  const failure = await failureOf(keys.read('a', {}))
   expect(failure).toMatchObject({ kind: 'denied', message: 'Insufficient credentials' })
 })
 
@@ -98,7 +102,7 @@ test('v2 credentials are requested only once', async () => {
     },
   })
   const { signal } = new AbortController()
-  expect(await keys.read('a', signal)).toMatchObject({ value: '1' })
-  expect(await keys.read('a', signal)).toMatchObject({ value: '1' })
+  expect(await keys.read('a', { signal })).toMatchObject({ value: '1' })
+  expect(await keys.read('a', { signal })).toMatchObject({ value: '1' })
   expect(asked).toHaveLength(1)
 })
