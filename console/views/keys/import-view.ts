@@ -13,7 +13,7 @@ import {
   planImport,
   runImport,
   type ShownChange,
-} from '../../member/key-import.js'
+} from '../../member/bulk/key-import.js'
 import { RepeatingCalls } from '../../member/lost-response.js'
 import { button, h, labelled, link, row, table } from '../../page/elements.js'
 import { emptyBox, failureBox, isAborted, type View, type ViewOptions } from '../../page/view.js'

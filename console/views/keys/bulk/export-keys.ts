@@ -3,7 +3,7 @@ import { IMPORT_BYTES_MAX } from '../../../data/files/import-file.js'
 import { countOf, countText, sizeText } from '../../../data/format-numbers.js'
 import { type ListScope, scopeText } from '../../../data/keys/key-scope.js'
 import { type Job, jobsOf } from '../../../jobs/job-list.js'
-import { type ExportFormat, exportKeys } from '../../../member/key-export.js'
+import { type ExportFormat, exportKeys } from '../../../member/bulk/key-export.js'
 import { button, download } from '../../../page/elements.js'
 import type { Page } from '../../../page/view.js'
 

@@ -1,7 +1,7 @@
-import { countOf, countText } from '../data/format-numbers.js'
-import { keyListText } from '../data/keys/key-name.js'
-import { type GuardedChange, GuardedWriter } from './guarded-writer.js'
-import { type RepeatingCalls, UnknownOutcome } from './lost-response.js'
+import { countOf, countText } from '../../data/format-numbers.js'
+import { keyListText } from '../../data/keys/key-name.js'
+import { type GuardedChange, GuardedWriter } from '../guarded-writer.js'
+import { type RepeatingCalls, UnknownOutcome } from '../lost-response.js'
 
 /** etcd's default limits are 128 operations per transaction and 1.5 MiB per request. */
 const OPERATIONS_MAX = 100

@@ -1,11 +1,11 @@
 // Goal: many keys are copied and moved without loss, concurrent changes are never overwritten, and
 // a repeated action finishes the first one. Method: a small fake store with all revisions.
 import { expect, test } from 'vitest'
-import { selectKeys } from '../../../console/member/key-selection.js'
-import { RepeatingCalls } from '../../../console/member/lost-response.js'
-import { CallFailure } from '../../../console/member/member-client.js'
-import { copySelection } from '../../../console/member/prefix-copy.js'
-import { SmallStore } from './small-store.js'
+import { selectKeys } from '../../../../console/member/bulk/key-selection.js'
+import { copySelection } from '../../../../console/member/bulk/prefix-copy.js'
+import { RepeatingCalls } from '../../../../console/member/lost-response.js'
+import { CallFailure } from '../../../../console/member/member-client.js'
+import { SmallStore } from '../small-store.js'
 
 const { signal } = new AbortController()
 

@@ -1,11 +1,11 @@
 /** Deletes the keys of a selection. */
-import { fromBase64, toBase64 } from '../data/byte-string.js'
-import { countOf } from '../data/format-numbers.js'
-import { rangeOf } from '../data/keys/key-scope.js'
+import { fromBase64, toBase64 } from '../../data/byte-string.js'
+import { countOf } from '../../data/format-numbers.js'
+import { rangeOf } from '../../data/keys/key-scope.js'
+import { UnknownOutcome } from '../lost-response.js'
+import type { RangeResponse, TxnResponse } from '../messages.js'
 import { type BulkOptions, GuardedChanges } from './guarded-changes.js'
 import { type Selection, scanScope, wasCounted } from './key-selection.js'
-import { UnknownOutcome } from './lost-response.js'
-import type { RangeResponse, TxnResponse } from './messages.js'
 
 export interface DeleteOptions extends BulkOptions {
   /** Also deletes keys that were updated after the count. New keys still prevent the deletion. */

@@ -1,11 +1,11 @@
 /** Copies or moves the keys of a selection to another prefix. */
-import { type ByteString, fromBase64 } from '../data/byte-string.js'
-import { countOf } from '../data/format-numbers.js'
-import { keyListText, LISTED_KEYS_MAX, nameOfKey } from '../data/keys/key-name.js'
+import { type ByteString, fromBase64 } from '../../data/byte-string.js'
+import { countOf } from '../../data/format-numbers.js'
+import { keyListText, LISTED_KEYS_MAX, nameOfKey } from '../../data/keys/key-name.js'
+import { KeyReader } from '../key-reader.js'
+import type { KeyValue } from '../messages.js'
 import { type BulkOptions, GuardedChanges } from './guarded-changes.js'
-import { KeyReader } from './key-reader.js'
 import { type Selection, scanScope, wasCounted } from './key-selection.js'
-import type { KeyValue } from './messages.js'
 
 /** etcd's default limit is 128 operations per transaction, and the response holds the values. */
 const CHECKS_PER_REQUEST = 50

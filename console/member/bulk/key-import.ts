@@ -1,12 +1,12 @@
-import { kindOfRejection } from '../../src/restore/key-store.js'
-import { type ByteString, fromBase64, toBase64 } from '../data/byte-string.js'
-import type { ImportEntry } from '../data/files/import-file.js'
-import { countOf } from '../data/format-numbers.js'
+import { kindOfRejection } from '../../../src/restore/key-store.js'
+import { type ByteString, fromBase64, toBase64 } from '../../data/byte-string.js'
+import type { ImportEntry } from '../../data/files/import-file.js'
+import { countOf } from '../../data/format-numbers.js'
+import { type GuardedChange, operationOf } from '../guarded-writer.js'
+import { KeyReader } from '../key-reader.js'
+import type { Calls } from '../lost-response.js'
+import { CallFailure } from '../member-client.js'
 import { BATCH_BYTES_MAX, type BulkOptions, bytesOf, GuardedChanges } from './guarded-changes.js'
-import { type GuardedChange, operationOf } from './guarded-writer.js'
-import { KeyReader } from './key-reader.js'
-import type { Calls } from './lost-response.js'
-import { CallFailure } from './member-client.js'
 
 /**
  * etcd's default limit is 128 operations per transaction, and the response holds all the values.

@@ -1,10 +1,10 @@
-import { fromBase64, toText } from '../data/byte-string.js'
-import { csvLine } from '../data/files/csv.js'
-import { idName } from '../data/hex-ids.js'
-import { nameOfKey } from '../data/keys/key-name.js'
-import type { ListScope } from '../data/keys/key-scope.js'
+import { fromBase64, toText } from '../../data/byte-string.js'
+import { csvLine } from '../../data/files/csv.js'
+import { idName } from '../../data/hex-ids.js'
+import { nameOfKey } from '../../data/keys/key-name.js'
+import type { ListScope } from '../../data/keys/key-scope.js'
+import type { KeyValue } from '../messages.js'
 import { type ScopeScanOptions, scanScope } from './key-selection.js'
-import type { KeyValue } from './messages.js'
 
 /** This many chunks are merged into one Blob, because browsers keep large Blobs on disk. */
 const PARTS_JOINED = 64
