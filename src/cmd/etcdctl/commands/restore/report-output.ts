@@ -1,0 +1,64 @@
+/** Prints the report of a restore. */
+import { bytesFromLatin1 } from '../../../../base/bytes/latin1.js'
+import { OUTCOMES, type Outcome, type RestoreReport } from '../../../../restore/report.js'
+import type { Session } from '../../session/session.js'
+import { shownKey } from './selection.js'
+
+const SHOWN_SAMPLES_MAX = 3
+
+/** The label of each outcome in a result, and in a preview if that differs. */
+const LABELS: Readonly<Record<Outcome, readonly [string, string?]>> = {
+  recreated: ['recreated', 'to recreate'],
+  reverted: ['reverted', 'to revert'],
+  deleted: ['deleted', 'to delete'],
+  unchanged: ['unchanged'],
+  keptChanged: ['kept, changed since then'],
+  keptNewer: ['kept, created since then'],
+  leaseExpired: ['skipped, lease expired'],
+  lock: ['skipped, lock or election'],
+  conflict: ['failed, changed during the restore'],
+  denied: ['failed, no permission for the key or for other keys of its lease'],
+  tooLarge: ["failed, too large for the member's --max-request-bytes"],
+}
+
+export interface RestoreSummary {
+  readonly report: RestoreReport
+  readonly revision: number
+  readonly baseRevision: number
+  readonly isPreview: boolean
+  readonly isComplete: boolean
+}
+
+export function reportText(session: Session, summary: RestoreSummary): string {
+  const { report, revision, isPreview, isComplete } = summary
+  const rows = OUTCOMES.flatMap((outcome) => {
+    const { count, samples } = report.outcomes[outcome]
+    if (count === 0) return []
+    const [done, planned = done] = LABELS[outcome]
+    const keys = samples
+      .slice(0, SHOWN_SAMPLES_MAX)
+      .map((key) => shownKey(session, bytesFromLatin1(key)))
+    if (count > keys.length) keys.push('…')
+    return [{ count, text: `${isPreview ? planned : done}: ${keys.join(', ')}` }]
+  })
+  if (report.inDoubt > 0) rows.push({ count: report.inDoubt, text: 'unknown, no response' })
+  const width = Math.max(...rows.map(({ count }) => String(count).length))
+  const result = isComplete ? 'Restored' : 'Incomplete restore'
+  return [
+    `${isPreview ? 'Preview of a restore' : result} from revision ${revision}:\n`,
+    ...rows.map(({ count, text }) => `  ${String(count).padStart(width)} ${text}\n`),
+  ].join('')
+}
+
+/** Keys are in base64, as in the JSON of other commands. */
+export function reportJson(summary: RestoreSummary): string {
+  const { report, revision, baseRevision, isPreview, isComplete } = summary
+  const base64 = (key: string): string => Buffer.from(key, 'latin1').toString('base64')
+  const outcomes = OUTCOMES.map((outcome) => {
+    const { count, samples } = report.outcomes[outcome]
+    return [outcome, { count, keys: samples.map(base64) }]
+  })
+  const header = { revision, baseRevision, dryRun: isPreview, complete: isComplete }
+  const counts = { ...Object.fromEntries(outcomes), inDoubt: report.inDoubt }
+  return `${JSON.stringify({ ...header, ...counts })}\n`
+}
