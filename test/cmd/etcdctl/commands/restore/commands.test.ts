@@ -36,7 +36,9 @@ async function member(settings: EtcdSettings = {}) {
     const client = new EtcdClient(options)
     const call = client.call.bind(client)
     client.call = (method, ...rest) =>
-      method.path.endsWith('/Revisions') ? Promise.resolve({ marks } as never) : call(method, ...rest)
+      method.path.endsWith('/Revisions')
+        ? Promise.resolve({ marks } as never)
+        : call(method, ...rest)
     return client
   }
   const run = async (words: readonly string[], console = new RecordedConsole()) => {
@@ -75,7 +77,9 @@ test('a deletion is found and undone, without the later write or the election ke
   expect(await must('history', ...APP, '--min-keys', '2')).toMatch(
     /^REVISION +TIME +PUTS +DELETIONS +KEY\n +7 +<\S+ +0 +5 +\/app\/\\x1b\[2J\n\nLargest deletion: 5 keys at revision 7. To undo it, restore with --rev 6.\n$/,
   )
-  const lines = (await must('history', '/app/config', '--rev', '4', '-w', 'json')).trim().split('\n')
+  const lines = (await must('history', '/app/config', '--rev', '4', '-w', 'json'))
+    .trim()
+    .split('\n')
   expect(lines.map((line) => JSON.parse(line))).toMatchObject([
     { revision: 7, puts: 0, deletions: 1, key: btoa('/app/config') },
     { revision: 8, puts: 1, deletions: 0 },
@@ -116,7 +120,9 @@ test('a time selects a revision only if the range did not change around it', asy
   expect(await failure('restore', ...APP, '--time', '20m')).toContain('revision 4, 5, 6, 7 or 8')
   const history = await must('history', ...APP, '--since', '20m')
   expect(history.match(/^ +\d+/gm)?.map(Number)).toEqual([5, 6, 7, 8])
-  expect(history).toContain('decline: 3 keys from revision 6 to 8. To undo it, restore with --rev 5')
+  expect(history).toContain(
+    'decline: 3 keys from revision 6 to 8. To undo it, restore with --rev 5',
+  )
   expect(await must('restore', ...APP, '--time', '40m')).toContain('Restored from revision 3')
   expect(await keys()).toBe('/app/a x /app/b x')
 })
