@@ -1,4 +1,4 @@
-/** Joins two sequences of pages by key, with one page of each in memory. */
+/** Joins two sequences of pages by key, with at most two pages of each in memory. */
 import type { Entry, Page } from './key-store.js'
 
 /** The two versions of a key, of which at least one exists. */
@@ -46,6 +46,8 @@ const smaller = (left: string | undefined, right: string | undefined): string | 
 
 class Cursor {
   readonly #pages: AsyncIterator<Page>
+  /** The next page, which is read while the current one is written. */
+  #ahead: Promise<IteratorResult<Page>> | undefined
   #entries: readonly Entry[] = []
   #index = 0
   #isEnded = false
@@ -67,11 +69,14 @@ class Cursor {
 
   async fill(): Promise<void> {
     while (this.needsPage) {
-      const next = await this.#pages.next()
+      const next = await (this.#ahead ?? this.#pages.next())
       if (next.done === true) {
         this.#isEnded = true
         return
       }
+      this.#ahead = this.#pages.next()
+      // Its error is thrown when the page is needed.
+      this.#ahead.catch(() => undefined)
       this.#entries = next.value.entries
       this.#index = 0
       this.total = this.taken + next.value.remaining

@@ -49,7 +49,10 @@ export const restoreCommand: Command<Run> = {
     textFlag('time', 'restore the keys as they were at this time or age'),
     textFlag('from', 'read a snapshot file or a backup location instead of the history'),
     textsFlag('identity-file', 'file with age identities that decrypt --from; can be repeated'),
-    switchFlag('skip-hash-check', 'accept a snapshot file without a checksum, such as member/snap/db'),
+    switchFlag(
+      'skip-hash-check',
+      'accept a snapshot file without a checksum, such as member/snap/db',
+    ),
     switchFlag('exact', 'also revert changed keys and delete newer keys, after a confirmation'),
     switchFlag('yes, y', 'do not ask for the confirmation'),
     switchFlag('dry-run', 'report what would be restored, and write nothing'),
