@@ -36,14 +36,13 @@ steps:
     prints: '10'
 
   # A deletion, and the recovery of its keys.
-  - before: snapshot save now.db
-    hosts: m1
-    run: etcdctl put /app/price 11; etcdctl del /app/ --prefix
-  - before: $((BAD - 1))
+  - before: etcdctl history
     hosts: m1
     run: |
-      etcdctl get x -w fields | awk '/"Revision"/ { print "BAD=" $3 }' > /etc/profile.d/bad.sh
-  - block: 16379 get /app/
-    prints: /app/price
-  - block: make-mirror
-    prints: /app/price
+      etcdctl put /app/price 11
+      etcdctl get x -w fields | awk '/"Revision"/ { print "REV=" $3 }' > /etc/profile.d/rev.sh
+      etcdctl del /app/ --prefix
+  - after: --dry-run
+    hosts: m1
+    run: etcdctl get /app/price --print-value-only
+    prints: '11'
