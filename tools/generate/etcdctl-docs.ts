@@ -10,7 +10,10 @@ import { cell, generatedNotice, table } from './markdown.js'
 /** The exit codes, for this page and the man page. */
 export const EXIT_CODES: readonly (readonly [code: string, meaning: string])[] = [
   ['0', 'Success.'],
-  ['1', 'The server rejected the request, or a command or flag is unknown.'],
+  [
+    '1',
+    'The server rejected the request, a restore is incomplete, or a command or flag is unknown.',
+  ],
   [
     '2',
     'The connection or the login failed. As in etcd, the code is then 1 for endpoint health and with --cluster, and 5 for snapshot save.',
@@ -47,6 +50,8 @@ You can abbreviate a command to any unambiguous prefix: \`etcdctl mem l\` runs \
 \`etcdctl del KEY END\` deletes the whole range from \`KEY\` up to \`END\`. As a safeguard, it waits two seconds first unless you pass \`--range\`.
 
 \`etcdctl make-mirror\` copies the existing keys in key order, and then follows their changes. The first copy writes up to \`--max-txn-ops\` keys per transaction, and fewer if the destination's limits require it. The keys of one transaction share a revision in the destination. With \`--max-txn-ops 1\`, each key gets its own revision, as with etcd's \`etcdctl\`.
+
+\`etcdctl history\` and \`etcdctl restore\` [undo a bad write](../operate/backup-restore.md#recover-deleted-or-overwritten-keys) while the cluster runs.
 
 ## Shell completion
 

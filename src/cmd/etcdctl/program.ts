@@ -29,6 +29,7 @@ import { snapshotCommand } from './commands/maintenance/snapshot.js'
 import { makeMirrorCommand } from './commands/make-mirror/command.js'
 import { optionsCommand } from './commands/options.js'
 import { OWN_COMMANDS } from './commands/own-commands.js'
+import { historyCommand, restoreCommand } from './commands/restore/command.js'
 import { shellCommand } from './commands/shell/command.js'
 import { tenantCommand } from './commands/tenant/command.js'
 import { topCommand } from './commands/top/command.js'
@@ -51,7 +52,18 @@ const groups = {
   'Concurrency commands': ['elect', 'lock'],
   'Authentication commands': ['auth', 'role', 'user'],
   'Utility commands': ['check', 'completion', 'help', 'make-mirror', 'options', 'version'],
-  [OWN_COMMANDS]: ['capture', 'clients', 'context', 'doctor', 'replay', 'shell', 'tenant', 'top'],
+  [OWN_COMMANDS]: [
+    'capture',
+    'clients',
+    'context',
+    'doctor',
+    'history',
+    'replay',
+    'restore',
+    'shell',
+    'tenant',
+    'top',
+  ],
 }
 
 /** The command tree of `etcdctl`. Suggestions for a mistyped command follow this order. */
@@ -94,6 +106,8 @@ export const etcdctl: Command<Run> = withHelp({
     captureCommand,
     replayCommand,
     doctorCommand,
+    historyCommand,
+    restoreCommand,
     shellCommand,
     contextCommand,
   ],
