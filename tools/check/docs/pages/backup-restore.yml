@@ -1,6 +1,6 @@
 page: docs/operate/backup-restore.md
 runbook: true
-retry: [--verify, endpoint health, --keys-only]
+retry: [--verify, endpoint health]
 steps:
   - before: --verify
     hosts: m1
