@@ -50,7 +50,7 @@ export const CATCH_UP_EVENTS_MAX = 5_000
  */
 export const READS_PER_RESPONSE_MAX = 100
 /** A revision with this many events would block the event loop, so watchers catch up on it. */
-export const LARGE_REVISION_EVENTS = 100_000
+export const LARGE_REVISION_EVENTS = 10_000
 /**
  * A revision is not delivered live if the objects of its events take this fraction of the memory
  * budget. Its watchers receive it when they catch up.

@@ -17,7 +17,7 @@ const keyOf = (at: number) => `k${String(at).padStart(6, '0')}`
 test('a large deletion unsyncs only the watchers of its keys, which get it despite a compaction', async () => {
   const { store } = await openFixture({ hashesCompactions: false })
   const filling = store.begin()
-  for (let at = 0; at < LARGE_REVISION_EVENTS; at++) {
+  for (let at = 0; at < LARGE_REVISION_EVENTS + 100; at++) {
     filling.put(bytes(keyOf(at)), bytes(''), NO_LEASE)
   }
   filling.end()
