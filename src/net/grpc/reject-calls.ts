@@ -1,7 +1,7 @@
 import type { Duplex } from 'node:stream'
+import { SharedQuantum } from '../../base/scheduling/shared-quantum.js'
 import type { RpcFailure } from '../../ports/rpc.js'
 import { FlushQueue } from '../http2/framing/flush-queue.js'
-import { SharedQuantum } from '../http2/framing/shared-quantum.js'
 import { DEFAULT_HTTP2_LIMITS } from '../http2/limits.js'
 import type { Http2Application } from '../http2/server/application.js'
 import { Http2Connection } from '../http2/server/connection.js'
@@ -28,7 +28,7 @@ export function rejectCalls(socket: Duplex, initialBytes: Uint8Array, failure: R
     application,
     limits: DEFAULT_HTTP2_LIMITS,
     flushQueue: new FlushQueue(),
-    quantum: new SharedQuantum(),
+    quantum: new SharedQuantum(setImmediate),
     nowMs: () => performance.now(),
     onClosed: () => undefined,
     onLimit: () => undefined,

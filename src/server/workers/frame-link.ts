@@ -7,7 +7,7 @@ import {
 } from '../../base/bytes/buffer-pool.js'
 import { invariant } from '../../base/invariant.js'
 import type { MemoryBudget } from '../../base/scheduling/memory-budget.js'
-import { QUANTUM_MS } from '../../net/http2/framing/shared-quantum.js'
+import { QUANTUM_MS } from '../../base/scheduling/shared-quantum.js'
 import { Writer } from '../../wire/writer.js'
 import { BODY, FRAME_HEADER_BYTES, writeUint32 } from './frame-header.js'
 import { FrameReader, type FrameReceiver } from './frame-reader.js'

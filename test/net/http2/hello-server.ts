@@ -1,7 +1,7 @@
 /** A minimal HTTP/2 server that responds to every complete request with 200 and `hello`. */
 import { type AddressInfo, createServer } from 'node:net'
+import { SharedQuantum } from '../../../src/base/scheduling/shared-quantum.js'
 import { FlushQueue } from '../../../src/net/http2/framing/flush-queue.js'
-import { SharedQuantum } from '../../../src/net/http2/framing/shared-quantum.js'
 import { writeField } from '../../../src/net/http2/hpack/encoder.js'
 import { DEFAULT_HTTP2_LIMITS, type Http2Limits } from '../../../src/net/http2/limits.js'
 import type { RequestFields } from '../../../src/net/http2/request-fields.js'
@@ -45,7 +45,7 @@ export async function startHelloServer(
   const limitEnds: LimitViolation[] = []
   const connections = new Set<Http2Connection<RequestFields>>()
   const flushQueue = new FlushQueue()
-  const quantum = new SharedQuantum()
+  const quantum = new SharedQuantum(setImmediate)
   const onRequest = (stream: Http2Stream, head: RequestFields): StreamConsumer => {
     state.requests.push(head)
     state.streams.push(stream)

@@ -1,5 +1,5 @@
 import type { Duplex } from 'node:stream'
-import type { SharedQuantum } from './shared-quantum.js'
+import type { SharedQuantum } from '../../../base/scheduling/shared-quantum.js'
 
 /** Bytes read from one connection before it yields to the event loop. */
 const QUANTUM_BYTES = 256 * 1024

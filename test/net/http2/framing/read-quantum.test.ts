@@ -1,7 +1,7 @@
 // Goal: a fast sender does not starve other connections. Method: a fake socket that records pauses.
 import { expect, test } from 'vitest'
+import { QUANTUM_MS, SharedQuantum } from '../../../../src/base/scheduling/shared-quantum.js'
 import { ReadQuantum } from '../../../../src/net/http2/framing/read-quantum.js'
-import { QUANTUM_MS, SharedQuantum } from '../../../../src/net/http2/framing/shared-quantum.js'
 
 const MUCH = 1 << 20
 const nextTurn = (): Promise<void> => new Promise((done) => setImmediate(done))
@@ -11,7 +11,10 @@ function client(): { turns: ReadQuantum; isPaused: () => boolean } {
   const pause = (): unknown => (isPaused = true)
   const resume = (): unknown => (isPaused = false)
   const socket = { pause, resume } as unknown as ConstructorParameters<typeof ReadQuantum>[0]
-  return { turns: new ReadQuantum(socket, new SharedQuantum()), isPaused: () => isPaused }
+  return {
+    turns: new ReadQuantum(socket, new SharedQuantum(setImmediate)),
+    isPaused: () => isPaused,
+  }
 }
 
 test('a connection that exceeds its read quantum is paused until the next event-loop iteration', async () => {
@@ -25,7 +28,7 @@ test('a connection that exceeds its read quantum is paused until the next event-
 })
 
 test('once too much input waits, connections no longer wait for the shared time', () => {
-  const shared = new SharedQuantum(16 * 1000)
+  const shared = new SharedQuantum(setImmediate, 16 * 1000)
   shared.spend(QUANTUM_MS)
   shared.wait(() => undefined, 1000)
   expect(shared.leftMs).toBe(0)

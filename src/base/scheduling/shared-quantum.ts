@@ -1,4 +1,4 @@
-import { FifoQueue } from '../../../base/scheduling/fifo-queue.js'
+import { FifoQueue } from './fifo-queue.js'
 
 /** The time for new input in one event-loop iteration, and again for the input that has waited. */
 export const QUANTUM_MS = 10
@@ -18,11 +18,14 @@ type Waiter = Readonly<{ resume: () => void; bytes: number }>
 export class SharedQuantum {
   /** At most one entry per connection. */
   readonly #waiting = new FifoQueue<Waiter>(({ bytes }) => bytes)
+  readonly #soon: (task: () => void) => unknown
   readonly #waitingBytesMax: number
   #spentMs = 0
   #isScheduled = false
 
-  constructor(budgetBytes = Number.POSITIVE_INFINITY) {
+  /** `soon` runs a task after the sockets of this event-loop iteration have been read. */
+  constructor(soon: (task: () => void) => unknown, budgetBytes = Number.POSITIVE_INFINITY) {
+    this.#soon = soon
     this.#waitingBytesMax = Math.min(budgetBytes * WAITING_SHARE, WAITING_BYTES_MAX)
   }
 
@@ -48,7 +51,7 @@ export class SharedQuantum {
   #schedule(): void {
     if (this.#isScheduled) return
     this.#isScheduled = true
-    setImmediate(this.#resumeSome)
+    this.#soon(this.#resumeSome)
   }
 
   readonly #resumeSome = (): void => {
