@@ -7,6 +7,9 @@ const SAMPLE_SIZE = 32
 
 const NO_BOUNDS: readonly never[] = []
 
+/** Whether an iteration may omit the keys of [start, end). */
+export type MaySkip<Key> = (start: Key, end: Key) => boolean
+
 /**
  * A map for as many entries as fit in memory. V8 limits a `Map` to 2^24 entries, deleted ones
  * included, and copies all of them in one step when it grows or shrinks. This map consists of
@@ -62,8 +65,7 @@ export class LargeMap<Key extends string | bigint, Value> {
     this.#size = 0
   }
 
-  /** May omit the keys of any range [start, end) for which `maySkip` is true. */
-  *keys(maySkip?: (start: Key, end: Key) => boolean): Generator<Key, void> {
+  *keys(maySkip?: MaySkip<Key>): Generator<Key, void> {
     const bounds = this.#bounds
     for (const [at, shard] of this.#shards.entries()) {
       const start: Key | undefined = bounds[at - 1]

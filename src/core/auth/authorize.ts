@@ -4,6 +4,7 @@
  */
 
 import { latin1FromBytes } from '../../base/bytes/latin1.js'
+import type { MaySkip } from '../../base/collections/large-map.js'
 import type { ErrorCode } from '../../base/errors.js'
 import type { LeaseId } from '../../base/ids.js'
 import { exhaustive, invariant } from '../../base/invariant.js'
@@ -23,10 +24,11 @@ export const ANONYMOUS: Caller = { username: '', authRevision: 0 }
 export interface GuardedState {
   readonly auth: V3AuthState
   readonly lessor: {
-    keysOf(id: LeaseId): Iterable<string>
+    keysOf(id: LeaseId, maySkip: MaySkip<string>): Iterable<string>
     /** Inclusive bounds on the lease's keys; undefined if it has none. */
     keySpan(id: LeaseId): { readonly first: string; readonly last: string } | undefined
-    ids(): Iterable<LeaseId>
+    readonly attachedKeyCount: number
+    attachedKeys(maySkip: MaySkip<string>): Iterable<string>
   }
 }
 
@@ -81,10 +83,10 @@ export function authorize(
       if (!guarded.request.keys) return requireUser(caller)
       return requireUser(caller) ?? checkLease(state, caller, guarded.request.ID, 'read')
     case 'leaseLeases':
-      if (auth.isAdmin(caller.username)) return requireUser(caller)
+      if (auth.isAdmin(caller.username) || lessor.attachedKeyCount === 0) return requireUser(caller)
       return (
-        requireUser(caller) ??
-        firstError(lessor.ids(), (id) => checkLease(state, caller, id, 'read'))
+        checkIdentity(auth, caller) ??
+        checkEachKey(auth, caller, 'read', (maySkip) => lessor.attachedKeys(maySkip))
       )
     case 'leaseGrant':
     case 'any-user':
@@ -227,7 +229,18 @@ function checkLease(
   )
   const around = { start: span.first, end: `${span.last}\0` }
   if (auth.mayTouchRange(username, around, access)) return undefined
-  return firstError(lessor.keysOf(id), (key) =>
+  return checkEachKey(auth, caller, access, (maySkip) => lessor.keysOf(id, maySkip))
+}
+
+/** Visits only the keys near a gap between the caller's permissions. */
+function checkEachKey(
+  auth: V3AuthState,
+  { username }: Caller,
+  access: AccessType,
+  keysOf: (maySkip: MaySkip<string>) => Iterable<string>,
+): ErrorCode | undefined {
+  const keys = keysOf((start, end) => auth.mayTouchRange(username, { start, end }, access))
+  return firstError(keys, (key) =>
     auth.mayTouchKey(username, key, access) ? undefined : 'PERMISSION_DENIED',
   )
 }

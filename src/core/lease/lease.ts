@@ -1,4 +1,4 @@
-import { LargeMap } from '../../base/collections/large-map.js'
+import { LargeMap, type MaySkip } from '../../base/collections/large-map.js'
 import type { LeaseId } from '../../base/ids.js'
 import { invariant } from '../../base/invariant.js'
 import { NOT_IN_HEAP } from './lease-heap.js'
@@ -45,10 +45,10 @@ export class Lease {
     return this.#keys !== undefined
   }
 
-  /** The attached keys, in no particular order. */
-  keys(): Iterable<string> {
+  /** The attached keys, in no particular order. `maySkip` as in `LargeMap.keys`. */
+  keys(maySkip?: MaySkip<string>): Iterable<string> {
     const keys = this.#keys
-    return typeof keys === 'string' ? [keys] : (keys?.keys() ?? [])
+    return typeof keys === 'string' ? [keys] : (keys?.keys(maySkip) ?? [])
   }
 
   /** A copy of the attached keys, in no particular order. */

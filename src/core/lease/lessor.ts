@@ -1,4 +1,4 @@
-import { LargeMap } from '../../base/collections/large-map.js'
+import { LargeMap, type MaySkip } from '../../base/collections/large-map.js'
 import type { ErrorCode } from '../../base/errors.js'
 import { type LeaseId, NO_LEASE } from '../../base/ids.js'
 import { invariant } from '../../base/invariant.js'
@@ -214,8 +214,8 @@ export class Lessor {
   }
 
   /** Keys attached to the lease, in no particular order; none if there is no such lease. */
-  keysOf(id: LeaseId): Iterable<string> {
-    return this.#leases.get(id)?.keys() ?? []
+  keysOf(id: LeaseId, maySkip?: MaySkip<string>): Iterable<string> {
+    return this.#leases.get(id)?.keys(maySkip) ?? []
   }
 
   /** A copy of the same keys, which takes a few milliseconds per million. */
@@ -242,9 +242,9 @@ export class Lessor {
     return { grantedTtl: lease.ttl, remaining: remaining === 0 ? 0 : remaining }
   }
 
-  /** All leases, in no particular order. */
-  ids(): Iterable<LeaseId> {
-    return this.#leases.keys()
+  /** The keys of all leases, in no particular order. */
+  attachedKeys(maySkip: MaySkip<string>): Iterable<string> {
+    return this.#leaseOfKey.keys(maySkip)
   }
 
   /** The leases that exist now, ordered by expiry and then by id (on a follower, only by id). */

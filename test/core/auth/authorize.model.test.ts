@@ -180,7 +180,8 @@ test('authorization of random requests matches a brute-force check', () => {
         const [first, ...more] = [...(world.leases.get(id) ?? [])].sort()
         return first === undefined ? undefined : { first, last: more.at(-1) ?? first }
       },
-      ids: () => [],
+      attachedKeyCount: 0,
+      attachedKeys: () => [],
     }
     const state = { auth: world.auth, lessor }
     const caller = { username: 'ann', authRevision: world.auth.revision }

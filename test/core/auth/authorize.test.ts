@@ -11,6 +11,7 @@ import {
   type GuardedState,
 } from '../../../src/core/auth/authorize.js'
 import { V3AuthState } from '../../../src/core/auth/v3-auth-state.js'
+import { Lessor } from '../../../src/core/lease/lessor.js'
 import { type Operation, openOperation, type V3Request } from '../../../src/wire/raft-envelope.js'
 import * as rpc from '../../../src/wire/rpc.js'
 
@@ -37,7 +38,10 @@ beforeEach(() => {
         const [first, last = first] = leased
         return first === undefined || last === undefined ? undefined : { first, last }
       },
-      ids: () => [LEASE],
+      get attachedKeyCount() {
+        return leased.length
+      },
+      attachedKeys: () => leased,
     },
   }
 })
@@ -110,6 +114,33 @@ test('lease operations require permission for all attached keys', () => {
   expect(new Set(asks())).toEqual(new Set(['ok PERMISSION_DENIED PERMISSION_DENIED USER_EMPTY']))
   leased = []
   expect(new Set(asks())).toEqual(new Set([USER]))
+})
+
+test('the check of a large lease visits few keys, and finds one in a gap of the permissions', () => {
+  const { auth } = state
+  const bytes = (text: string) => new TextEncoder().encode(text)
+  for (const [start, end] of [
+    ['k', 'k3-'],
+    ['k3.', 'l'],
+  ] as const) {
+    const perm = { permType: 'READWRITE', key: bytes(start), rangeEnd: bytes(end) } as const
+    auth.grantPermission({ name: 'r', perm })
+  }
+  const lessor = new Lessor({ minimumTtl: 1 })
+  lessor.grant(LEASE, 5, 0)
+  for (let at = 0; at < 60_000; at++) lessor.attach(LEASE, `k${at}`)
+  const caller = { username: 'ann', authRevision: auth.revision }
+  const check = () => [
+    authorize({ auth, lessor }, caller, { operation: 'leaseLeases' }),
+    authorize({ auth, lessor }, caller, { operation: 'leaseKeepAlive', request: { ID: LEASE } }),
+  ]
+  let visited = 0
+  const mayTouchKey = auth.mayTouchKey.bind(auth)
+  auth.mayTouchKey = (...given) => ++visited > 0 && mayTouchKey(...given)
+  expect(check()).toEqual([undefined, undefined])
+  expect(visited / 2).toBeLessThan(25_000)
+  lessor.attach(LEASE, 'k3-x')
+  expect(check()).toEqual(['PERMISSION_DENIED', 'PERMISSION_DENIED'])
 })
 
 test('a watch that starts at the empty key is checked as a watch of all keys', () => {
