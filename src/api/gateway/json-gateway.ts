@@ -227,7 +227,9 @@ export class Gateway {
         checkSize(encoded, receiveBytesMax)
         const signal = this.#openCalls.begin(response)
         if (method.isUnbounded === true) destroyOnHalfClose(request, response)
-        const options = await acquireSlot(this.#slots, request.socket, given)
+        // Without an `await`, the handler runs within the time that `readBody` measures.
+        const hasSlot = this.#slots.tryAcquire()
+        const options = hasSlot ? given : await acquireSlot(this.#slots, request.socket, given)
         const result = await this.#call(called.path, encoded, { ...options, signal }).finally(() =>
           this.#slots.release(),
         )

@@ -3,6 +3,7 @@
 // Connection headers.
 import { once } from 'node:events'
 import { type AddressInfo, connect, type Socket } from 'node:net'
+import { text as textOf } from 'node:stream/consumers'
 import { afterEach, beforeEach, describe, expect, onTestFinished, test, vi } from 'vitest'
 import type { V2Outcome } from '../../../src/api/v2/source.js'
 import { createLocalServer, type LocalServer } from './local-server.js'
@@ -173,6 +174,21 @@ describe('the fast path', () => {
     onTestFinished(() => concat.mockRestore())
     for (const text of ['more', 'and more']) accepted.emit('data', Buffer.from(text))
     expect(concat).not.toHaveBeenCalled()
+  })
+
+  test('slow pipelined reads yield to the event loop, and survive a half-close', async () => {
+    const client = open(fastPathPort)
+    const [accepted] = (await once(server.sockets, 'connection')) as [Socket]
+    client.write(read('/first'))
+    await once(client, 'data')
+    let nowMs = performance.now()
+    const clock = vi.spyOn(performance, 'now').mockImplementation(() => (nowMs += 4))
+    onTestFinished(() => clock.mockRestore())
+    const keys = [...'abcdefgh'].map((key) => `/${key}`)
+    accepted.emit('data', Buffer.from(keys.map(read).join('')))
+    expect(accepted.isPaused()).toBe(true)
+    const responses = await textOf(client.end())
+    expect(responses.match(/(?<="cause":")[^"]+/g)).toEqual(keys)
   })
 
   test('a half-close in the middle of a body gets 400, as from Node', async () => {

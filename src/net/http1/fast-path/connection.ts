@@ -12,6 +12,7 @@ import type { Socket } from 'node:net'
 import type { Duplex } from 'node:stream'
 import type { HttpAccess } from '../../../base/net/http-access.js'
 import { MemoryBudget } from '../../../base/scheduling/memory-budget.js'
+import { SharedQuantum } from '../../../base/scheduling/shared-quantum.js'
 import { holdOutput } from '../response/held-output.js'
 import { OpenResponses, type RequestStage } from '../response/open-responses.js'
 import {
@@ -61,6 +62,7 @@ class FastPath {
   readonly openAnswers: OpenResponses
   readonly parser: SimpleRequestParser
   readonly headerCache = new HeaderCache()
+  readonly quantum: SharedQuantum
   #unflushed: FastPathConnection[] = []
   readonly #flush = (): void => {
     const unflushed = this.#unflushed
@@ -72,6 +74,7 @@ class FastPath {
     this.onRequest = onRequest
     this.openAnswers = openAnswers ?? new OpenResponses()
     this.budget = budget ?? new MemoryBudget()
+    this.quantum = new SharedQuantum(setImmediate, this.budget.bytesMax)
     this.keys = keys
     this.calls = calls
     this.fallback = fallback
@@ -101,6 +104,8 @@ class FastPathConnection implements Reply, ChunkWriter {
   /** A request whose body is incomplete. Never set together with `#rest`. */
   #partial: PartialRequest | undefined
   #isAdvancing = false
+  /** `#rest` waits for a later event-loop iteration. */
+  #isPostponed = false
   /** The client has half-closed the connection. */
   #isEnded = false
   /** Which message has a `Connection: close` header. The current response is then the last. */
@@ -140,7 +145,7 @@ class FastPathConnection implements Reply, ChunkWriter {
     if (this.#listener !== undefined && !this.#isFinite) return 'unbounded'
     const hasOutput = this.#outgoing !== '' || this.#socket.writableLength > 0
     if (this.#state === 'responding' || hasOutput) return 'responding'
-    return this.#partial === undefined ? 'idle' : 'receiving'
+    return this.#partial === undefined && !this.#isPostponed ? 'idle' : 'receiving'
   }
 
   get authorization(): string {
@@ -200,13 +205,23 @@ class FastPathConnection implements Reply, ChunkWriter {
     this.#listener = undefined
   }
 
-  /** Serves buffered requests until one blocks or none is left. */
+  /** Serves buffered requests until one blocks, the time is spent, or none is left. */
   #advance(): void {
     if (this.#isAdvancing) return
     this.#isAdvancing = true
+    const { quantum } = this.#fastPath
+    let { leftMs } = quantum
     while (this.#state === 'reading' && this.#rest !== undefined) {
-      if (this.#socket.writableNeedDrain) break
+      if (this.#socket.writableNeedDrain || this.#isPostponed) break
+      if (leftMs <= 0) {
+        this.#postpone(this.#rest.length)
+        break
+      }
+      const startedMs = performance.now()
       this.#next(this.#rest)
+      const tookMs = performance.now() - startedMs
+      leftMs -= tookMs
+      quantum.spend(tookMs)
     }
     this.#isAdvancing = false
     if (this.#state === 'gone') return
@@ -215,6 +230,14 @@ class FastPathConnection implements Reply, ChunkWriter {
     if (this.#rest !== undefined) this.#socket.pause()
     else if (this.#isEnded && !isWaiting) this.#finish()
     else if (this.#socket.isPaused()) this.#socket.resume()
+  }
+
+  #postpone(bytes: number): void {
+    this.#isPostponed = true
+    this.#fastPath.quantum.wait(() => {
+      this.#isPostponed = false
+      this.#advance()
+    }, bytes)
   }
 
   /** Closes the connection after a half-close, once all responses are written. */

@@ -72,10 +72,7 @@ function quotedEscape(text: string, at: number): string {
 
 /** The position of the first `%` that is not followed by two hex digits, or -1. */
 export function findBadEscape(text: string): number {
-  for (let at = text.indexOf('%'); at !== -1; at = text.indexOf('%', at + 3)) {
-    if (!/^[0-9a-fA-F]{2}$/.test(text.slice(at + 1, at + 3))) return at
-  }
-  return -1
+  return text.includes('%') ? text.search(/%(?![0-9a-fA-F]{2})/) : -1
 }
 
 /** Decodes well-formed percent escapes. Invalid UTF-8 is preserved by `textFromBytes`. */

@@ -1,6 +1,7 @@
 /** Reads request and response bodies, up to a limit. */
 
 import type { IncomingMessage } from 'node:http'
+import { SharedQuantum } from '../../../base/scheduling/shared-quantum.js'
 import { CHUNK_OVERHEAD_BYTES, memoryOf } from './request-memory.js'
 
 /** What Go's ParseForm accepts, bytes. */
@@ -13,6 +14,8 @@ export type Body =
   | { readonly kind: 'too-large' }
 
 const EMPTY = Buffer.alloc(0)
+/** The time for parsing and handling bodies. Those that wait have their reservations. */
+const quantum = new SharedQuantum(setImmediate)
 
 /**
  * Collects the body and calls `done` once, or never if the client disconnects first. Bytes beyond
@@ -44,17 +47,21 @@ export function readBody(
     isRejected = length <= bytesMax
     if (isRejected) memory?.reject()
   })
-  request.on('end', () => {
-    if (isRejected) return
-    if (length > bytesMax) {
-      done({ kind: 'too-large' })
-      return
-    }
+  const deliver = (): void => {
+    const startedMs = performance.now()
     const [first = EMPTY] = chunks
     const bytes = chunks.length > 1 ? Buffer.concat(chunks, length) : first
     chunks = []
     memory?.account.budget.beforeParsing?.(length)
     done({ kind: 'body', bytes })
+    quantum.spend(performance.now() - startedMs)
+  }
+  request.on('end', () => {
+    if (isRejected) return
+    const { socket } = request
+    if (length > bytesMax) done({ kind: 'too-large' })
+    else if (quantum.leftMs > 0) deliver()
+    else quantum.wait(() => socket.destroyed || deliver(), 0)
   })
 }
 
