@@ -98,15 +98,15 @@ export class Client {
     return { error: response.statusCode < 400 ? undefined : `status ${response.statusCode}` }
   }
 
-  /** Creates v2 keys through one connection. Pipelining is much cheaper than Node's client. */
-  async putV2(keys) {
+  /** Sends `[method, path, body]` requests in one write on a new connection. */
+  async pipeline(requests) {
     const socket = connectTcp(this.#port, '127.0.0.1')
-    const requestOf = (key, at) =>
-      `PUT /v2/keys${key}?value=v HTTP/1.1\r\nHost: localhost\r\nContent-Length: 0\r\n` +
-      `${at === keys.length - 1 ? 'Connection: close\r\n' : ''}\r\n`
-    socket.write(keys.map(requestOf).join(''))
-    const created = (await text(socket)).split('HTTP/1.1 201 ').length - 1
-    return { error: created === keys.length ? undefined : 'a key was not created' }
+    const textOf = ([method, path, body = ''], at) =>
+      `${method} ${path} HTTP/1.1\r\nHost: localhost\r\nContent-Length: ${body.length}\r\n` +
+      `${at === requests.length - 1 ? 'Connection: close\r\n' : ''}\r\n${body}`
+    socket.write(requests.map(textOf).join(''))
+    const successes = (await text(socket)).split('HTTP/1.1 20').length - 1
+    return { error: successes === requests.length ? undefined : 'a request failed' }
   }
 
   close() {

@@ -107,6 +107,8 @@ function keyRows(client, sizes) {
       request_txn: { success: times(64, (b) => ({ request_put: { key: btoa(`${a}.${b}`) } })) },
     })),
   })
+  const page = { key: btoa('/k/'), range_end: btoa('/k0'), limit: 100, serializable: true }
+  const jsonPage = ['POST', '/v3/kv/range', JSON.stringify(page)]
   const putLarge = (at) => client.call('KV/Put', field(1, `large/${at}`), field(2, LARGE_VALUE))
   const keepValues = (count) =>
     times(count, (at) => field(2, field(2, join(field(1, `large/${at}`), number(5, 1)))))
@@ -150,6 +152,7 @@ function keyRows(client, sizes) {
     ['Range: a page', call('KV/Range', all, number(3, 1000)), 2000],
     ['Range: a page of keys', call('KV/Range', all, number(3, 1000), number(8, 1)), 2000],
     ['Range: count at an old revision', call('KV/Range', all, number(4, 100), number(9, 1)), 16],
+    ['Range: 500 pipelined pages, as JSON', () => client.pipeline(times(500, () => jsonPage)), 4],
     ['RangeStream: all keys', call('KV/RangeStream', all), 4],
     ['Put: 1.4 MB', putLarge, BURST],
     ['Put: 32 MB kept with ignore_value', call('KV/Txn', ...keepValues(KEPT_VALUES)), 4],
@@ -192,9 +195,13 @@ function keyRows(client, sizes) {
     ['Space', call('Overview/Space', field(1, '/k/')), 16],
     ['Metrics', call('Overview/Metrics'), 500],
     ['GET /metrics', () => client.http('GET', '/metrics'), BURST],
+    [
+      'DeleteRange: 9% of the keys, watched',
+      watchedDeletion('KV/DeleteRange', join(field(1, '/k/1/1'), field(2, '/k/1/3c'))),
+    ],
     ['LeaseRevoke: half of the keys, watched', watchedDeletion('Lease/LeaseRevoke', lease)],
     [
-      'DeleteRange: the other half, watched',
+      'DeleteRange: the other keys, watched',
       watchedDeletion('KV/DeleteRange', join(all, number(3, 1))),
     ],
     ['Range: a page of deleted keys', call('KV/Range', all, number(3, 1)), 2000],
@@ -237,6 +244,11 @@ function authRows(client, { users, watches }) {
   }
   return [
     ['RoleAdd, UserAdd, AuthEnable, Authenticate, Watch: fill', setUp],
+    ['Put: seen by every watch', (at) => client.call('KV/Put', field(1, `/s/0/${at}`)), 8],
+    [
+      'Txn: 128 puts, seen by every watch',
+      () => client.call('KV/Txn', ...times(PUTS_PER_TXN, (at) => putOp(`/s/0/${at}`))),
+    ],
     ['UserList', () => auth('UserList'), 2000],
     ['RoleGet', () => auth('RoleGet', field(1, 'shared')), 500],
     ['RoleGrantPermission', (at) => grant(PERMISSIONS + at), BURST],
@@ -261,7 +273,7 @@ function v2Rows(client, { keys }) {
   const fill = (connection) => {
     const first = connection * V2_PUTS_PER_CONNECTION
     const count = Math.min(V2_PUTS_PER_CONNECTION, keys - first)
-    return client.putV2(times(count, (at) => keyOf(first + at)))
+    return client.pipeline(times(count, (at) => ['PUT', `/v2/keys${keyOf(first + at)}?value=v`]))
   }
   return [
     ['v2 PUT: fill', () => inParallel(Math.ceil(keys / V2_PUTS_PER_CONNECTION), 128, fill)],
@@ -271,6 +283,7 @@ function v2Rows(client, { keys }) {
       v2('GET', '/k?recursive=true&sorted=true&quorum=true'),
       4,
     ],
+    ['v2 PUT: 1.4 MB', v2('PUT', '/large', `value=${'%76'.repeat(1.4e6)}`), BURST],
     ['v2 POST: to a large directory', v2('POST', '/k/0', 'value=v'), BURST],
     [
       'v2 PUT: TTL of a large directory',

@@ -38,12 +38,15 @@ const status = async (client, field) =>
 async function measure({ client, probe }, title, request, count) {
   const first = count === 1 ? 0 : 1
   const send = () => Promise.all(Array.from({ length: count }, (_, at) => request(first + at)))
+  const termBefore = await status(client, RAFT_TERM)
   const indexBefore = await status(client, RAFT_INDEX)
   const hasWritten = async () => (await status(client, RAFT_INDEX)) !== indexBefore
   const { result, seconds, stepMs, peakMebibytes } = await probe.during(send, hasWritten)
+  const isReelected = (await status(client, RAFT_TERM)) !== termBefore
   const errors = result.flatMap((each) => each?.error ?? [])
   const failed = errors.length === 0 ? '' : `${errors.length}: ${errors[0]}`
-  print(title, count, stepMs.toFixed(0), seconds.toFixed(2), peakMebibytes.toFixed(0), failed)
+  const marked = isReelected ? `${title} (election)` : title
+  print(marked, count, stepMs.toFixed(0), seconds.toFixed(2), peakMebibytes.toFixed(0), failed)
 }
 
 async function runGroup(rowsOf) {
