@@ -159,7 +159,7 @@ export function createKeysView(options: ViewOptions): View {
   }
   const create = async (from: Parameters & { readonly key: ByteString }): Promise<void> => {
     const key = await createKey(options, from)
-    if (key === undefined) return
+    if (key === undefined || signal.aborted) return
     reveal(key)
     showTree()
     page.go(writeAddress('keys', { ...shown, rev: undefined, key }))

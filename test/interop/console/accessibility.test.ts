@@ -75,6 +75,9 @@ describeWith(['daemon', 'chromium'], 'console accessibility', () => {
       expect(await findings(page), name).toEqual([])
       if (name.endsWith('…')) await page.keyboard.press('Escape')
     }
+    for (const name of ['More', 'Export as CSV']) await page.getByRole('button', { name }).click()
+    await page.getByText('1 key exported').waitFor()
+    expect(await findings(page), 'the list of jobs').toEqual([])
     await page.evaluate("document.querySelector('main').append(document.createElement('button'))")
     expect(await findings(page), 'a button without a name').toEqual([
       expect.stringMatching(/^button-name/),
