@@ -7,6 +7,7 @@ import { UsageError } from '../../cli/flag-parser.js'
 import { isVersionFlag, parseCommandLine, usageErrorText, withHelp } from '../../cli/parse.js'
 import { usageText } from '../../cli/usage.js'
 import { installNativeCrc32c } from '../../platform/native-crc32c.js'
+import { installNativeLatin1 } from '../../platform/native-latin1.js'
 import { exitOnSignalsAsPid1 } from '../../platform/process/pid-1-signals.js'
 import { etcdutl } from './commands.js'
 import type { Run, Terminal } from './context/command-context.js'
@@ -46,6 +47,7 @@ export async function runUtl(
   }
   terminal.err(asked.read.warnings)
   installNativeCrc32c()
+  installNativeLatin1()
   const log = consoleLog((text) => terminal.err(text))
   try {
     const lockTimeoutMs = asked.read.values.number('timeout')

@@ -81,16 +81,23 @@ export function readStoredMetadata(encoded: Uint8Array): StoredMetadata {
   }
 }
 
+/** Advances a reader of a KeyValue to the bytes of its key, and returns their number. */
+export function seekStoredKey(reader: Reader): number {
+  const end = reader.bytesIn.length
+  while (reader.position < end) {
+    const tag = reader.uint32()
+    if (tag === 10) return reader.length(end)
+    reader.skip(tag, end)
+  }
+  return 0
+}
+
 /** The key of an encoded KeyValue as a latin1 string. */
 export function readStoredKey(encoded: Uint8Array): string {
   const reader = new Reader(encoded)
-  const end = encoded.length
-  while (reader.position < end) {
-    const tag = reader.uint32()
-    if (tag === 10) return latin1FromBytes(reader.bytes(end))
-    reader.skip(tag, end)
-  }
-  return ''
+  const length = seekStoredKey(reader)
+  const start = encoded.byteOffset + reader.position
+  return latin1FromBytes(new Uint8Array(encoded.buffer, start, length))
 }
 
 /** The same revision with its value left out (keys_only). */

@@ -4,6 +4,7 @@ import { readAhead } from '../../platform/fs/read-ahead.js'
 import type { EngineEntry, KeyValueEngine, KeyValueEngines } from '../../ports/key-value-engine.js'
 import type { Log } from '../../ports/log.js'
 import { BackendBuilder, RowsNotInOrder } from '../../store/backend/backend-builder.js'
+import { BUCKETS } from '../../store/backend/buckets.js'
 import { databaseEntries, indexOfDatabase } from '../../store/backend/database-entries.js'
 import { buildEngine } from '../../store/backend/open-engine.js'
 import { BoltFile } from '../../store/bolt/bolt-file.js'
@@ -14,7 +15,9 @@ import { withRowsSorted } from './sort-rows.js'
 const CHUNK_BYTES_MAX = 1024 * 1024
 const CHUNK_ENTRIES_MAX = 2000
 
-type Chunks = AsyncIterable<readonly EngineEntry[]>
+/** A large sync could delay the WAL writes of a running member. */
+const SYNC_BYTES_DEFAULT = 4 * 1024 * 1024
+const SMALL_BUCKETS = BUCKETS.filter((bucket) => bucket !== 'key')
 
 interface DatabaseCopy {
   readonly engines: KeyValueEngines
@@ -22,6 +25,8 @@ interface DatabaseCopy {
   readonly to: string
   /** Maps the consistent index in the file to that of the new backend. */
   readonly indexOf: (found: LogIndex) => LogIndex
+  /** Bytes of rows between two syncs. Default: 4 MiB. */
+  readonly syncBytes?: number
   /** Receives a warning if the keys in the file are out of order. */
   readonly log?: Log
   /** Receives the bytes of keys and values read so far, and the size of the file. */
@@ -45,46 +50,61 @@ export async function copyDatabase(path: string, copy: DatabaseCopy): Promise<nu
       assertRevisionFits(markedRevision(row), { source: path })
     const found = indexOfDatabase(from)
     const index = found === undefined ? undefined : copy.indexOf(found)
-    const chunks = (): Chunks =>
-      inChunks(databaseEntries(from, index), (copied) => copy.onProgress?.(copied, bytes))
-    return await build(copy, chunks).catch((error: unknown) => {
+    const onProgress = (copied: number): void => copy.onProgress?.(copied, bytes)
+    const copyInOrder: Fill = async (builder) => {
+      const rows = withProgress(from.entries('key', { isTransient: true }), onProgress)
+      const rowCount = await builder.writeRows(rows, copy.syncBytes ?? SYNC_BYTES_DEFAULT)
+      return rowCount + (await builder.fill(inChunks(databaseEntries(from, index, SMALL_BUCKETS))))
+    }
+    return await build(copy, copyInOrder).catch((error: unknown) => {
       if (!(error instanceof RowsNotInOrder)) throw error
       // Only warn, because etcd runs on such a file.
       const warning = 'the keys in the database file are out of order; sorting them during the copy'
       copy.log?.warn(warning, { path })
-      return build(copy, (engine) => withRowsSorted(engine, chunks()))
+      const chunks = inChunks(withProgress(databaseEntries(from, index), onProgress))
+      return build(copy, (builder, engine) => builder.fill(withRowsSorted(engine, chunks)))
     })
   } finally {
     closeSync(file)
   }
 }
 
-async function build(
-  { engines, to, beforeSwitch }: DatabaseCopy,
-  chunksFor: (engine: KeyValueEngine) => Chunks,
-): Promise<number> {
+/** Fills the engine, makes it durable, and resolves to the number of entries. */
+type Fill = (builder: BackendBuilder, engine: KeyValueEngine) => Promise<number>
+
+async function build({ engines, to, beforeSwitch }: DatabaseCopy, fill: Fill): Promise<number> {
   let count = 0
   await buildEngine(engines, to, async (engine) => {
-    count = await new BackendBuilder(engine).fill(chunksFor(engine))
+    count = await fill(new BackendBuilder(engine), engine)
     beforeSwitch?.()
   })
   return count
 }
 
-/** Reading the file is synchronous, so this yields to the event loop after each chunk. */
-async function* inChunks(
+/** Reports the bytes of the entries so far, about once per chunk. */
+function* withProgress(
   entries: Iterable<EngineEntry>,
   onProgress: (bytes: number) => void,
-): AsyncGenerator<readonly EngineEntry[]> {
+): Generator<EngineEntry> {
+  let [bytes, reportedBytes] = [0, 0]
+  for (const entry of entries) {
+    bytes += entry.key.length + entry.value.length
+    yield entry
+    if (bytes - reportedBytes < CHUNK_BYTES_MAX) continue
+    reportedBytes = bytes
+    onProgress(bytes)
+  }
+}
+
+/** Reading the file is synchronous, so this yields to the event loop after each chunk. */
+async function* inChunks(entries: Iterable<EngineEntry>): AsyncGenerator<readonly EngineEntry[]> {
   let chunk: EngineEntry[] = []
-  let [bytes, totalBytes] = [0, 0]
+  let bytes = 0
   for (const entry of entries) {
     chunk.push(entry)
     bytes += entry.key.length + entry.value.length
     if (bytes < CHUNK_BYTES_MAX && chunk.length < CHUNK_ENTRIES_MAX) continue
     yield chunk
-    totalBytes += bytes
-    onProgress(totalBytes)
     chunk = []
     bytes = 0
     await new Promise((resolve) => setImmediate(resolve))

@@ -12,6 +12,9 @@ import { copyDatabase } from './copy-database.js'
 /** Progress is logged after each tenth of the file, but not for less than this. */
 const PROGRESS_BYTES_MIN = 64 * 1024 * 1024
 
+/** The member is not running yet, so large syncs delay nothing else. */
+const SYNC_BYTES = 64 * 1024 * 1024
+
 export interface ImportOptions {
   readonly disk: Disk
   readonly engines: KeyValueEngines
@@ -44,6 +47,7 @@ export async function importEtcdDatabase(options: ImportOptions): Promise<void> 
   const entries = await copyDatabase(path, {
     engines,
     to: INSTALLING,
+    syncBytes: SYNC_BYTES,
     log,
     beforeSwitch,
     onProgress: (copiedBytes, fileBytes) => {

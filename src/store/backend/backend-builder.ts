@@ -1,8 +1,15 @@
 import { type Steps, wait } from '../../base/scheduling/steps.js'
-import { encodeRowKey, ROW_KEY_BYTES, readMain, readSub } from '../../core/mvcc/row-key.js'
+import {
+  encodeRowKey,
+  ROW_KEY_BYTES,
+  readMain,
+  readSub,
+  TOMBSTONE_KEY_BYTES,
+  writeRevision,
+} from '../../core/mvcc/row-key.js'
 import type { Row } from '../../core/mvcc/rows.js'
-import { readStoredMetadata } from '../../core/mvcc/stored-key-value.js'
 import type { EngineEntry, KeyValueEngine } from '../../ports/key-value-engine.js'
+import { Reader } from '../../wire/reader.js'
 import { SegmentSet } from '../segments/segment-set.js'
 import { KEY_BUCKET_BYTE, UNUSED_RANGE } from './buckets.js'
 import { settled } from './promised.js'
@@ -52,13 +59,40 @@ export class BackendBuilder {
       this.#others.push(entry)
       return
     }
-    const row = readStored('a row', () => rowOfEntry(entry))
+    this.#rows.push(this.#nextRow(entry, 1))
+  }
+
+  #nextRow(entry: EngineEntry, keyStart: number): Row {
+    const row = readStored('a row', () => rowOfEntry(entry, keyStart))
     const { main, sub } = this.#last
     if (row.main < main || (row.main === main && row.sub <= sub)) {
       throw new RowsNotInOrder(`revision ${row.main}.${row.sub} follows ${main}.${sub}`)
     }
     this.#last = row
-    this.#rows.push(row)
+    return row
+  }
+
+  /**
+   * Writes rows of bucket `key` under etcd's keys, and resolves to their number. A row is used only
+   * until the next one is requested. Syncs after every `syncBytes`, and rejects as `add` throws.
+   */
+  async writeRows(entries: Iterator<EngineEntry>, syncBytes: number): Promise<number> {
+    await this.flush()
+    let count = 0
+    let next = entries.next()
+    const rowOf = (entry: EngineEntry): Row => this.#nextRow(entry, 0)
+    function* batch(): Generator<Row> {
+      for (let bytes = 0; next.done !== true && bytes < syncBytes; next = entries.next()) {
+        bytes += next.value.key.length + next.value.value.length
+        count += 1
+        yield rowOf(next.value)
+      }
+    }
+    while (next.done !== true) {
+      await settled(this.#segments.append(batch(), false, true))
+      await this.flush()
+    }
+    return count
   }
 
   /** Adds all entries and makes them durable. Resolves to their number. */
@@ -100,17 +134,23 @@ export class BackendBuilder {
   }
 }
 
-/** Throws unless a segment can hold the row exactly as it is. */
-function rowOfEntry({ key, value }: EngineEntry): Row {
-  const main = readMain(key, 1)
-  const sub = readSub(key, 1)
-  const isTombstone = key.length > ROW_KEY_BYTES + 1
-  const expected = encodeRowKey(main, sub, isTombstone)
-  const isRevision =
-    key.length === expected.length + 1 && expected.every((byte, at) => byte === key[at + 1])
+/** A tombstone's key, whose revision `rowOfEntry` overwrites. */
+const expectedKey = encodeRowKey(0, 0, true)
+
+/** Throws unless a segment can hold the row exactly as it is. etcd's key begins at `keyStart`. */
+function rowOfEntry({ key, value }: EngineEntry, keyStart: number): Row {
+  const main = readMain(key, keyStart)
+  const sub = readSub(key, keyStart)
+  const keyBytes = key.length - keyStart
+  writeRevision(expectedKey, 0, main, sub)
+  let isRevision = keyBytes <= TOMBSTONE_KEY_BYTES
+  for (let at = 0; isRevision && at < keyBytes; at++)
+    isRevision = key[keyStart + at] === expectedKey[at]
   if (!isRevision || !Number.isSafeInteger(main) || sub > SUB_MAX) {
     throw new Error(`its key is not a supported revision (${main}.${sub})`)
   }
-  readStoredMetadata(value)
-  return { main, sub, isTombstone, value }
+  // Fails on the same values as decoding would.
+  const reader = new Reader(value)
+  while (reader.position < value.length) reader.skip(reader.uint32(), value.length)
+  return { main, sub, isTombstone: keyBytes > ROW_KEY_BYTES, value }
 }

@@ -1,7 +1,7 @@
 import type { LogIndex } from '../../base/ids.js'
 import type { EngineEntry } from '../../ports/key-value-engine.js'
 import type { BoltFile } from '../bolt/bolt-file.js'
-import { BUCKETS, engineKey } from './buckets.js'
+import { BUCKETS, type Bucket, engineKey } from './buckets.js'
 
 const INDEX_KEY = 'consistent_index'
 const decoder = new TextDecoder()
@@ -19,8 +19,9 @@ export function indexOfDatabase(from: BoltFile): LogIndex | undefined {
 export function* databaseEntries(
   from: BoltFile,
   index: LogIndex | undefined,
+  buckets: readonly Bucket[] = BUCKETS,
 ): Generator<EngineEntry> {
-  for (const bucket of BUCKETS) {
+  for (const bucket of buckets) {
     for (const { key, value } of from.entries(bucket)) {
       const isReplaced = bucket === 'meta' && index !== undefined && isIndex(key)
       yield { key: engineKey(bucket, key), value: isReplaced ? counter(index) : value }

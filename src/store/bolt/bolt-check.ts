@@ -126,7 +126,7 @@ class Check {
     bounds: Bounds,
   ): Uint8Array | undefined {
     const { id, above, below, misplaced } = node
-    const page = this.#guarded(() => this.#file.page(id))
+    const page = this.#guarded(() => this.#file.page(id, true))
     if (page === undefined) return undefined
     const stack = [...above, id]
     this.#noteReached(page, stack)
@@ -145,7 +145,7 @@ class Check {
       for (let at = 0; at < page.count; at += 1) {
         const key = page.key(at)
         if (page.isLeaf) {
-          page.value(at)
+          page.valueBytes(at)
           order.check(at, id, key)
           last = key
           if (page.isBucket(at)) this.#noteBucket(page, at, below)
@@ -157,7 +157,8 @@ class Check {
         last = this.#checkTree({ id: child, above: stack, below, misplaced }, { from: key, to })
         order.previous = last
       }
-      return last
+      // The next leaf overwrites this one.
+      return page.isLeaf ? last?.slice() : last
     })
   }
 

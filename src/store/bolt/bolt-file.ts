@@ -11,8 +11,11 @@ import { BoltFileError, BoltPage, readPageId } from './bolt-page.js'
 
 export { BoltFileError } from './bolt-page.js'
 
-/** Reads exactly `bytes` bytes at `offset`; throws when the file has fewer. */
-export type ReadAt = (offset: number, bytes: number) => Uint8Array
+/**
+ * Reads exactly `bytes` bytes at `offset`; throws when the file has fewer. With `isTransient`, the
+ * next such read may overwrite the result.
+ */
+export type ReadAt = (offset: number, bytes: number, isTransient?: boolean) => Uint8Array
 
 export interface BoltEntry {
   readonly key: Uint8Array
@@ -98,21 +101,22 @@ export class BoltFile {
   /** Names of the buckets, in bytewise order. */
   buckets(): string[] {
     const names: string[] = []
-    for (const { page, at } of this.#elements(this.meta.root)) {
-      if (page.isBucket(at)) names.push(new TextDecoder().decode(page.key(at)))
-    }
+    for (const { page, at } of this.#bucketElements())
+      names.push(new TextDecoder().decode(page.key(at)))
     return names
   }
 
   /**
    * All entries of a bucket in bytewise key order; none if the bucket does not exist. Keys and
-   * values are views of their page.
+   * values are views of their page. With `isTransient`, which is cheaper, an entry is valid only
+   * until the next one is requested, and no other transient read of the file may come in between.
    */
-  *entries(bucket: string): Generator<BoltEntry> {
+  *entries(bucket: string, { isTransient = false } = {}): Generator<BoltEntry> {
     for (const root of this.#rootsNamed(bucket)) {
-      for (const found of this.#elements(root)) {
-        if (found.page.isBucket(found.at)) continue
-        yield { key: found.page.key(found.at), value: found.page.value(found.at) }
+      for (const page of this.#leaves(root, isTransient)) {
+        for (let at = 0; at < page.count; at += 1) {
+          if (!page.isBucket(at)) yield { key: page.key(at), value: page.value(at) }
+        }
       }
     }
   }
@@ -131,8 +135,7 @@ export class BoltFile {
 
   *#rootsNamed(bucket: string): Generator<number | BoltPage> {
     const name = new TextEncoder().encode(bucket)
-    for (const { page, at } of this.#elements(this.meta.root)) {
-      if (!page.isBucket(at)) continue
+    for (const { page, at } of this.#bucketElements()) {
       const key = page.key(at)
       if (key.length !== name.length || key.some((byte, index) => byte !== name[index])) continue
       yield this.bucketRoot(page, at)
@@ -150,27 +153,42 @@ export class BoltFile {
     return inline
   }
 
-  /** Reads a page of any kind, with its overflow pages. */
-  page(id: number): BoltPage {
+  /**
+   * Reads a page of any kind, with its overflow pages. With `isTransient`, a leaf is valid only
+   * until the next such read.
+   */
+  page(id: number, isTransient = false): BoltPage {
+    const page = new BoltPage(this.#bytesOfPage(id, isTransient), id)
+    return isTransient && !page.isLeaf ? page.copy() : page
+  }
+
+  #bytesOfPage(id: number, isTransient: boolean): Uint8Array {
     const { pageBytes } = this.meta
     const offset = id * pageBytes
     const left = this.#fileBytes - offset
     if (left < pageBytes) throw new BoltFileError(`page ${id}: out of bounds`)
-    const bytes = this.#readAt(offset, pageBytes)
+    const bytes = this.#readAt(offset, pageBytes, isTransient)
     const view = viewOf(bytes)
     const found = view.getBigUint64(0, true)
     if (found !== BigInt(id)) throw new BoltFileError(`page ${id}: header has page id ${found}`)
     const overflow = view.getUint32(12, true)
-    if (overflow === 0) return new BoltPage(bytes, id)
+    if (overflow === 0) return bytes
     const totalBytes = (overflow + 1) * pageBytes
     if (totalBytes > Math.min(left, NODE_BYTES_MAX)) {
       throw new BoltFileError(`page ${id}: its ${overflow} overflow pages are out of bounds`)
     }
-    return new BoltPage(this.#readAt(offset, totalBytes), id)
+    return this.#readAt(offset, totalBytes, isTransient)
   }
 
-  /** Elements of the leaves below a page, in order. */
-  *#elements(root: number | BoltPage): Generator<{ readonly page: BoltPage; readonly at: number }> {
+  /** The elements of the root bucket that are buckets, in order. */
+  *#bucketElements(): Generator<{ readonly page: BoltPage; readonly at: number }> {
+    for (const page of this.#leaves(this.meta.root, false)) {
+      for (let at = 0; at < page.count; at += 1) if (page.isBucket(at)) yield { page, at }
+    }
+  }
+
+  /** The leaves below a page, in order. */
+  *#leaves(root: number | BoltPage, isTransient: boolean): Generator<BoltPage> {
     const path: { readonly page: BoltPage; next: number }[] = []
     let visits = 0
     const enter = (page: BoltPage): void => {
@@ -181,12 +199,12 @@ export class BoltFile {
       path.push({ page, next: 0 })
       visits += 1
     }
-    enter(typeof root === 'number' ? this.page(root) : root)
+    enter(typeof root === 'number' ? this.page(root, isTransient) : root)
     for (let position = path.at(-1); position !== undefined; position = path.at(-1)) {
       const { page } = position
-      if (page.isLeaf) for (let at = 0; at < page.count; at += 1) yield { page, at }
+      if (page.isLeaf) yield page
       if (page.isLeaf || position.next === page.count) path.pop()
-      else enter(this.page(page.child(position.next++)))
+      else enter(this.page(page.child(position.next++), isTransient))
     }
   }
 }

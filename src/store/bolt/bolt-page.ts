@@ -16,7 +16,7 @@ export class BoltFileError extends Error {
 
 /** Reads a 64-bit page id or page count. No file can have more than 2^53 pages. */
 export function readPageId(view: DataView, offset: number): number {
-  const id = Number(view.getBigUint64(offset, true))
+  const id = view.getUint32(offset + 4, true) * 2 ** 32 + view.getUint32(offset, true)
   if (!Number.isSafeInteger(id)) throw new BoltFileError('page id out of range')
   return id
 }
@@ -37,19 +37,26 @@ function kindOfPage(flags: number): string {
 export class BoltPage {
   readonly id: number
   readonly kind: string
+  readonly isLeaf: boolean
   readonly count: number
   /** Number of overflow pages. */
   readonly overflow: number
   readonly #bytes: Uint8Array
   readonly #view: DataView
+  /** The getters of `#bytes` for these two are slow. */
+  readonly #buffer: ArrayBufferLike
+  readonly #byteOffset: number
 
   /** `id` is the page that was read; for an inline bucket, the page that contains it. */
   constructor(bytes: Uint8Array, id: number) {
     if (bytes.length < HEADER_BYTES) throw new BoltFileError(`page ${id}: truncated`)
     this.#bytes = bytes
     this.#view = viewOf(bytes)
+    this.#buffer = bytes.buffer
+    this.#byteOffset = bytes.byteOffset
     this.id = id
     this.kind = kindOfPage(this.#view.getUint16(8, true))
+    this.isLeaf = this.kind === 'leaf'
     this.count = this.#view.getUint16(10, true)
     this.overflow = this.#view.getUint32(12, true)
     if (this.isNode && HEADER_BYTES + this.count * ELEMENT_BYTES > bytes.length) {
@@ -57,8 +64,9 @@ export class BoltPage {
     }
   }
 
-  get isLeaf(): boolean {
-    return this.kind === 'leaf'
+  /** The same page in memory of its own. */
+  copy(): BoltPage {
+    return new BoltPage(new Uint8Array(this.#bytes), this.id)
   }
 
   /** Whether this is a branch or leaf page. */
@@ -79,10 +87,20 @@ export class BoltPage {
 
   /** Leaf pages only. */
   value(at: number): Uint8Array {
+    return this.#slice(at, this.#valueStart(at), this.valueBytes(at))
+  }
+
+  /** Leaf pages only: the length of a value. Throws as `value` does. */
+  valueBytes(at: number): number {
+    const length = this.#view.getUint32(HEADER_BYTES + at * ELEMENT_BYTES + 12, true)
+    this.#assertInside(at, this.#valueStart(at) + length)
+    return length
+  }
+
+  #valueStart(at: number): number {
     const element = HEADER_BYTES + at * ELEMENT_BYTES
-    const start = element + this.#view.getUint32(element + 4, true)
-    const keyBytes = this.#view.getUint32(element + 8, true)
-    return this.#slice(at, start + keyBytes, this.#view.getUint32(element + 12, true))
+    const keyStart = element + this.#view.getUint32(element + 4, true)
+    return keyStart + this.#view.getUint32(element + 8, true)
   }
 
   /** Leaf pages only: whether the value is a bucket. */
@@ -109,9 +127,12 @@ export class BoltPage {
     return Array.from({ length: count }, (_, at) => readPageId(this.#view, first + at * 8))
   }
 
-  #slice(at: number, start: number, length: number): Uint8Array {
-    const end = start + length
+  #assertInside(at: number, end: number): void {
     if (end > this.#bytes.length) throw this.corruption(`element ${at} extends beyond the page`)
-    return this.#bytes.subarray(start, end)
+  }
+
+  #slice(at: number, start: number, length: number): Uint8Array {
+    this.#assertInside(at, start + length)
+    return new Uint8Array(this.#buffer, this.#byteOffset + start, length)
   }
 }

@@ -107,12 +107,13 @@ export class SegmentSet {
 
   /**
    * Writes rows that are newer than all others, and makes them durable. With `seals`, the open
-   * segment is then sealed even if it is not full.
+   * segment is then sealed even if it is not full. With `isTransient`, a row is used only until the
+   * next one is requested.
    */
-  *append(rows: Iterable<Row<NewValue>>, seals: boolean): Steps {
+  *append(rows: Iterable<Row<NewValue>>, seals: boolean, isTransient = false): Steps {
     for (const row of rows) {
       const writer = this.#openWriter()
-      writer.add(row)
+      writer.add(row, isTransient)
       if (writer.isFull) yield* this.#seal(writer)
       else if (writer.isWriteDue) yield* writer.write()
     }

@@ -85,11 +85,11 @@ export class SegmentWriter {
     return table.offset(table.count)
   }
 
-  /** Adds a row, whose value must not change until it is written. */
-  add(row: Row<NewValue>): void {
+  /** Adds a row. Unless it `isTransient`, its value must not change until it is written. */
+  add(row: Row<NewValue>, isTransient = false): void {
     const { value } = row
     invariant(this.#sealedIndexBytes === 0, 'no row is added to a sealed segment')
-    const isCopied = isBytes(value) && value.length <= COPIED_BYTES_MAX
+    const isCopied = isBytes(value) && (isTransient || value.length <= COPIED_BYTES_MAX)
     const headerBytes = valueOffset(row.isTombstone)
     invariant(this.#end + headerBytes + value.length <= FILE_BYTES_MAX, 'a row fits its segment')
     const at = this.#reserve(isCopied ? headerBytes + value.length : headerBytes)

@@ -39,6 +39,24 @@ test("sequential and random reads return the file's bytes", () => {
   )
 })
 
+test('a transient read returns the right bytes, and overwrites no lasting result', () => {
+  const step = fc.tuple(fc.boolean(), fc.nat(content.length - 1), fc.nat(200_000))
+  fc.assert(
+    fc.property(fc.array(step, { maxLength: 20 }), (steps) => {
+      const read = open()
+      const lasting = read(0, 5000)
+      let end = 0
+      for (const [isNext, place, length] of steps) {
+        const offset = isNext ? end : place
+        end = Math.min(offset + length, content.length)
+        const bytes = read(offset, end - offset, true)
+        expect(Buffer.compare(bytes, content.subarray(offset, end))).toBe(0)
+      }
+      expect(Buffer.compare(lasting, content.subarray(0, 5000))).toBe(0)
+    }),
+  )
+})
+
 test('a read beyond the end fails, also after sequential reads', () => {
   const read = open()
   expect(() => read(content.length - 5, 10)).toThrow('is cut off')

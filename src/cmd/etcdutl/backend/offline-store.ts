@@ -1,5 +1,4 @@
 import { isError } from '../../../base/any-realm.js'
-import { crc32c } from '../../../base/bytes/crc32c.js'
 import { invariant } from '../../../base/invariant.js'
 import { CommandFailure } from '../../../cli/command-failure.js'
 import { type HashKvResult, MvccStore } from '../../../core/mvcc/mvcc-store.js'
@@ -11,7 +10,8 @@ import {
 } from '../../../core/mvcc/row-key.js'
 import type { Row, RowHasher, RowStore } from '../../../core/mvcc/rows.js'
 import type { BoltEntry } from '../../../store/bolt/bolt-file.js'
-import type { StoredRows } from './stored-rows.js'
+import { RowChecksum } from './row-checksum.js'
+import { type StoredRows, scanRows } from './stored-rows.js'
 
 /** A row of bucket `key`; undefined when its key is not a revision. */
 export function rowOf({ key, value }: BoltEntry): Row | undefined {
@@ -71,15 +71,18 @@ class FileRows implements RowStore {
   rowHasher(): RowHasher {
     const selected = new Set<string>()
     const hashAll = async (bounds: Parameters<RowHasher['hash']>[0]): Promise<number> => {
-      let hash = bounds.seed
-      for await (const entry of this.#store.rows('key')) {
+      const hash = new RowChecksum(bounds.seed)
+      await scanRows(this.#store, 'key', (entry) => {
         const row = rowOf(entry)
-        if (row === undefined) continue
-        if (row.main > bounds.toMain) break
-        if (row.main <= bounds.selectedToMain && !selected.has(`${row.main}.${row.sub}`)) continue
-        for (const bytes of [entry.key, entry.value]) hash = crc32c(bytes, 0, bytes.length, hash)
-      }
-      return hash
+        if (row === undefined) return true
+        if (row.main > bounds.toMain) return false
+        if (row.main > bounds.selectedToMain || selected.has(`${row.main}.${row.sub}`)) {
+          hash.add(entry.key)
+          hash.add(entry.value)
+        }
+        return true
+      })
+      return hash.value()
     }
     return {
       select: (main, sub) => void selected.add(`${main}.${sub}`),
@@ -119,7 +122,7 @@ export async function hashOfKeys(store: StoredRows, revision: number): Promise<H
     rows: new FileRows(store, meta, (failure) => onFailure(failure)),
     attachments: { leaseOf: () => 0n as never, attach: () => {}, detach: () => {} },
   })
-  for await (const entry of store.rows('key')) restoreEntry(keys, entry)
+  await scanRows(store, 'key', (entry) => restoreEntry(keys, entry))
   keys.finishRestore()
   return new Promise((resolve, reject) => {
     onFailure = reject

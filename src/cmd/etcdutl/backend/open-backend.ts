@@ -58,7 +58,7 @@ export async function openDatabase(
       file,
       bytes: file.meta.highWater * file.meta.pageBytes,
       buckets: file.buckets(),
-      rows: (bucket) => file.entries(bucket),
+      rows: (bucket, options) => file.entries(bucket, options),
       close: async () => closeSync(descriptor),
     }
   } catch (error) {
@@ -109,7 +109,7 @@ async function rowsOfEngine(engine: KeyValueEngine, directory: string): Promise<
     engine,
     bytes: directoryBytes(directory),
     buckets: BUCKETS,
-    rows: (bucket) => flattened(view.entries(bucket as Bucket)),
+    rows: (bucket, options) => flattened(view.entries(bucket as Bucket, options)),
     close: async () => view.close(),
   }
 }

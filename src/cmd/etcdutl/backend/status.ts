@@ -1,16 +1,18 @@
-import { crc32c } from '../../../base/bytes/crc32c.js'
 import { CommandFailure } from '../../../cli/command-failure.js'
+import { type ProgressLine, progressLine } from '../../../cli/progress-line.js'
 import { formatVersion } from '../../../core/membership/cluster-version.js'
 import { TOMBSTONE_KEY_BYTES } from '../../../core/mvcc/row-key.js'
-import { readStoredKey } from '../../../core/mvcc/stored-key-value.js'
 import { checkDatabase } from '../../../store/bolt/bolt-check.js'
 import type { BoltEntry } from '../../../store/bolt/bolt-file.js'
 import { LiveKeys } from './live-keys.js'
 import { corruptRowError } from './offline-store.js'
 import type { OpenedDatabase } from './open-backend.js'
-import { ReadProgress } from './read-progress.js'
+import { RowChecksum } from './row-checksum.js'
 import { storageVersionIn } from './storage-version.js'
-import { counterOf, type StoredRows } from './stored-rows.js'
+import { counterOf, type StoredRows, scanRows } from './stored-rows.js'
+
+/** Bytes read between progress updates. */
+const PROGRESS_BYTES = 256 * 1024
 
 /** The result of `snapshot status`. */
 export interface Status {
@@ -28,37 +30,42 @@ export interface Status {
 
 /** Scans the whole backend once, and reports the progress. */
 export async function statusOf(store: StoredRows): Promise<Status> {
-  const progress = new ReadProgress('reading the backend', store.bytes)
+  const progress = progressLine('reading the backend')
   try {
-    return await statusOfRows(progress.of(store))
+    return await statusOfRows(store, progress)
   } finally {
     progress.end()
   }
 }
 
-async function statusOfRows(store: StoredRows): Promise<Status> {
-  let hash = 0
-  let lastRevision: Uint8Array = new Uint8Array(0)
+async function statusOfRows(store: StoredRows, progress: ProgressLine): Promise<Status> {
+  const hash = new RowChecksum()
+  let revision = 0
+  let [readBytes, shownBytes] = [0, 0]
   let rows = 0
   const liveKeys = new LiveKeys()
   const encoder = new TextEncoder()
   for (const bucket of store.buckets) {
-    const name = encoder.encode(bucket)
-    hash = crc32c(name, 0, name.length, hash)
-    for await (const { key, value } of store.rows(bucket)) {
-      hash = crc32c(key, 0, key.length, hash)
-      hash = crc32c(value, 0, value.length, hash)
+    hash.add(encoder.encode(bucket))
+    await scanRows(store, bucket, (row) => {
+      const { key, value } = row
+      hash.add(key)
+      hash.add(value)
       rows += 1
-      if (bucket !== 'key') continue
-      lastRevision = key
-      if (key.length === TOMBSTONE_KEY_BYTES) liveKeys.delete(keyIn({ key, value }))
-      else liveKeys.put(keyIn({ key, value }))
-    }
+      readBytes += key.length + value.length
+      if (readBytes - shownBytes >= PROGRESS_BYTES) {
+        shownBytes = readBytes
+        progress.show(Math.min(readBytes, store.bytes), store.bytes)
+      }
+      if (bucket !== 'key') return
+      revision = counterOf(key)
+      addRow(liveKeys, row)
+    })
   }
   const version = await storageVersionIn(store)
   return {
-    hash,
-    revision: counterOf(lastRevision),
+    hash: hash.value(),
+    revision,
     totalKey: liveKeys.size,
     totalSize: store.bytes,
     version: version === undefined ? '' : formatVersion(version),
@@ -66,10 +73,9 @@ async function statusOfRows(store: StoredRows): Promise<Status> {
   }
 }
 
-/** The user key stored in a row of bucket `key`. */
-function keyIn({ key, value }: BoltEntry): string {
+function addRow(liveKeys: LiveKeys, { key, value }: BoltEntry): void {
   try {
-    return readStoredKey(value)
+    liveKeys.add(value, key.length === TOMBSTONE_KEY_BYTES)
   } catch (error) {
     throw corruptRowError(counterOf(key), error)
   }

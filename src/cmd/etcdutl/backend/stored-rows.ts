@@ -1,4 +1,5 @@
 import { compareBytes } from '../../../core/mvcc/compare-bytes.js'
+import { readMain } from '../../../core/mvcc/row-key.js'
 import { V2_BUCKET, v2StateOfDatabase } from '../../../store/backend/v2-bucket.js'
 import type { BoltEntry, BoltFile } from '../../../store/bolt/bolt-file.js'
 import type { BucketSource } from '../../../store/bolt/database-writer.js'
@@ -11,8 +12,8 @@ export interface StoredRows {
   readonly bytes: number
   /** Names of the buckets, in bytewise order. */
   readonly buckets: readonly string[]
-  /** In bytewise order of the keys. */
-  rows(bucket: string): Rows
+  /** In bytewise order of the keys. For `isTransient`, see `BoltFile.entries`. */
+  rows(bucket: string, options?: { readonly isTransient?: boolean }): Rows
   close(): Promise<void>
 }
 
@@ -21,6 +22,21 @@ export const afterClose = (store: StoredRows, afterwards: () => void): StoredRow
   ...store,
   close: () => store.close().then(afterwards),
 })
+
+/**
+ * Passes each row of a bucket to `visit`, until that returns false. A row is valid only during the
+ * call. Several times faster than `for await`.
+ */
+export async function scanRows(
+  store: Pick<StoredRows, 'rows'>,
+  bucket: string,
+  visit: (row: BoltEntry) => unknown,
+): Promise<void> {
+  const rows = store.rows(bucket, { isTransient: true })
+  if (Symbol.iterator in rows) {
+    for (const row of rows) if (visit(row) === false) return
+  } else for await (const row of rows) if (visit(row) === false) return
+}
 
 const encoder = new TextEncoder()
 
@@ -47,8 +63,7 @@ export function revisionBytes(main: number): Uint8Array {
 
 /** Decodes the first 8 bytes as a big-endian number. Returns 0 if there are fewer. */
 export function counterOf(bytes: Uint8Array | undefined): number {
-  if (bytes === undefined || bytes.length < 8) return 0
-  return Number(new DataView(bytes.buffer, bytes.byteOffset, 8).getBigUint64(0))
+  return bytes === undefined || bytes.length < 8 ? 0 : readMain(bytes)
 }
 
 /** How a bucket of a copy differs from the original. */
@@ -74,7 +89,7 @@ export function changedBuckets(
     const has = store.buckets.includes(name) && change?.isEmptied !== true
     const own = (): Rows => {
       if (!has) return []
-      const rows = store.rows(name)
+      const rows = store.rows(name, { isTransient: true })
       return change?.keeps === undefined ? rows : filtered(rows, change.keeps)
     }
     const puts = (change?.puts ?? []).toSorted((a, b) => compareBytes(a.key, b.key))

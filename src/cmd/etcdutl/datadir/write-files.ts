@@ -1,5 +1,7 @@
+import { writeFileSync } from 'node:fs'
 import { open } from 'node:fs/promises'
 import { dirname } from 'node:path'
+import { setImmediate } from 'node:timers/promises'
 import { progressLine } from '../../../cli/progress-line.js'
 import { makeDurableDirectory } from '../../../member/compose/durable-directory.js'
 import { nodeDisk } from '../../../platform/fs/disk.js'
@@ -14,23 +16,39 @@ import type { Entry, HardState } from '../../../wire/raftpb.js'
 import { databasePath, snapPath } from '../backend/open-backend.js'
 import { type DataPaths, makeDataDirectory } from './new-directory.js'
 
+/** Rows between progress updates, each of which reads the clock. */
+const PROGRESS_ROWS = 1000
+/** The disk takes this much in the background while the next part of the file is produced. */
+const SYNC_BYTES = 32 * 1024 * 1024
+
 /** Writes a database file that must not exist yet; resolves when it is durable. */
 export async function writeDatabase(path: string, buckets: readonly BucketSource[]): Promise<void> {
   const planning = progressLine('planning the backend', (count) => `${count} rows`)
   let rows = 0
   const planned = await planDatabase(buckets, () => {
     rows += 1
-    planning.show(rows, undefined)
+    if (rows % PROGRESS_ROWS === 0) planning.show(rows, undefined)
   }).finally(planning.end)
   const progress = progressLine('writing the backend')
   const file = await open(path, 'wx', 0o600)
   try {
-    let bytes = 0
-    for await (const part of planned.parts()) {
-      await file.writeFile(part)
+    let [bytes, syncedBytes] = [0, 0]
+    let syncing = Promise.resolve()
+    for await (const part of planned.parts(true)) {
+      writeFileSync(file.fd, part)
       bytes += part.length
       progress.show(bytes, planned.bytes)
+      if (bytes - syncedBytes >= SYNC_BYTES) {
+        syncedBytes = bytes
+        await syncing
+        syncing = file.datasync()
+        // The next `await syncing` reports a failure.
+        syncing.catch(() => undefined)
+      }
+      // Signal handlers run only between event-loop iterations.
+      await setImmediate()
     }
+    await syncing
     await file.sync()
   } finally {
     progress.end()

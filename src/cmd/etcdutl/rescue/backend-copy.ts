@@ -1,6 +1,5 @@
 import { bytesFromLatin1 } from '../../../base/bytes/latin1.js'
 import { compactionMeta } from '../../../core/mvcc/compaction.js'
-import { readStoredKey } from '../../../core/mvcc/stored-key-value.js'
 import {
   type BackendPosition,
   readBackendPosition,
@@ -77,8 +76,7 @@ export async function surveyBackend(source: BackendSource): Promise<BackendCopy>
   let revision = 0
   const visit = (row: FoundRow): void => {
     revision = row.main
-    if (row.isTombstone) keys.delete(readStoredKey(row.value))
-    else keys.put(readStoredKey(row.value))
+    keys.add(row.value, row.isTombstone)
     if (row.lostChecksum !== undefined) lostRows.push(detached(row))
   }
   await forEachLiveRow(source, visit, (gap) => gaps.push(gap))

@@ -38,6 +38,7 @@ import {
   counterOf,
   revisionBytes,
   type StoredRows,
+  scanRows,
   textRow,
 } from '../backend/stored-rows.js'
 import { makeDataDirectory, removeIncomplete } from '../datadir/new-directory.js'
@@ -146,7 +147,9 @@ async function bumpedRevision(
   if (bumpRevision === 0) return undefined
   // A compaction may have removed the newest rows, if they were deletions.
   let latest = compacted
-  for await (const { key } of store.rows('key')) latest = Math.max(latest, counterOf(key))
+  await scanRows(store, 'key', ({ key }) => {
+    latest = Math.max(latest, counterOf(key))
+  })
   const cluster = { ...idsOf(membership, name), memberCount: membership.members().length }
   const revision =
     bumpRevision === 'automatic'

@@ -1,11 +1,12 @@
 import { createHash } from 'node:crypto'
-import { createReadStream, readdirSync, statSync } from 'node:fs'
-import { open } from 'node:fs/promises'
+import { closeSync, openSync, readdirSync, statSync } from 'node:fs'
 import { basename, dirname } from 'node:path'
+import { setImmediate } from 'node:timers/promises'
 import { groupBackupFiles, positionOf } from '../../../backup/file-names.js'
 import { snapshotMismatch } from '../../../backup/snapshot-mismatch.js'
 import { CommandFailure, goFailure } from '../../../cli/command-failure.js'
 import { progressLine } from '../../../cli/progress-line.js'
+import { readAhead } from '../../../platform/fs/read-ahead.js'
 import type { StoreAccess } from '../backend/file-lock.js'
 import { openDatabase } from '../backend/open-backend.js'
 import { type RestoredContent, type SourceOptions, savedContent } from './saved-content.js'
@@ -13,7 +14,7 @@ import { type RestoredContent, type SourceOptions, savedContent } from './saved-
 const SUM_BYTES = 32
 /** Page sizes are multiples of this, so any remainder is the checksum. */
 const SECTOR_BYTES = 512
-const READ_BYTES = 1024 * 1024
+const READ_BYTES = 256 * 1024
 
 /**
  * Verifies the SHA-256 at the end of a snapshot. `snapshot save` appends it; a database file from a
@@ -31,27 +32,25 @@ export async function verifySnapshotSum(path: string): Promise<void> {
   }
   const end = bytes - SUM_BYTES
   const hash = createHash('sha256')
-  // `end` of a stream is inclusive.
+  const file = openSync(path, 'r')
   const progress = progressLine('checking the snapshot')
-  let done = 0
-  if (end > 0) {
-    for await (const part of createReadStream(path, { end: end - 1, highWaterMark: READ_BYTES })) {
-      hash.update(part)
-      done += (part as Buffer).length
-      progress.show(done, end)
-    }
-  }
-  progress.end()
-  const found = hash.digest()
-  const expected = Buffer.alloc(SUM_BYTES)
-  const file = await open(path, 'r')
+  let expected: Uint8Array
   try {
-    await file.read(expected, 0, SUM_BYTES, end)
+    const readAt = readAhead(file, { path, bytes })
+    for (let done = 0; done < end; done += READ_BYTES) {
+      hash.update(readAt(done, Math.min(READ_BYTES, end - done), true))
+      progress.show(done, end)
+      // Signal handlers run only between event-loop iterations.
+      await setImmediate()
+    }
+    expected = readAt(end, SUM_BYTES)
   } finally {
-    await file.close()
+    progress.end()
+    closeSync(file)
   }
+  const found = hash.digest()
   if (found.equals(expected)) return
-  const list = (sum: Buffer): string => `[${[...sum].join(' ')}]`
+  const list = (sum: Uint8Array): string => `[${[...sum].join(' ')}]`
   throw new CommandFailure(`expected sha256 ${list(expected)}, got ${list(found)}`)
 }
 
