@@ -5,6 +5,7 @@ import { BackendBuilder } from '../../../src/store/backend/backend-builder.js'
 import { engineKey } from '../../../src/store/backend/buckets.js'
 import { LIVE } from '../../../src/store/backend/engine-names.js'
 import { SegmentSet } from '../../../src/store/segments/segment-set.js'
+import { KeyValue } from '../../../src/wire/mvccpb.js'
 import { openNamed } from '../../contract/key-value-engine.contract.js'
 import { digests, putRow, readAndClose } from '../../server/datadir/database-fixture.js'
 import { SimulatedEngines } from '../../simulation/world/engine.js'
@@ -26,5 +27,24 @@ test('the segments that were written do not stay in memory', async () => {
   await builder.finish()
   expect(engine.segmentFiles.list().size).toBeGreaterThan(5)
   expect(commit.mock.contexts[0]).toHaveProperty('segments', [])
+  expect(await readAndClose(engine)).toEqual(digests(rows))
+})
+
+test('rows may be overwritten once the next one is requested, whatever their size', async () => {
+  const engine = await openNamed(new SimulatedEngines(defer), LIVE)
+  const rows = [10, 20_000, 30_000, 10, 9000].map((size, at) => ({
+    ...putRow(at + 2),
+    value: KeyValue.encode({ key: Uint8Array.of(at), value: new Uint8Array(size).fill(at + 1) }),
+  }))
+  function* transient() {
+    const buffer = new Uint8Array(40_000)
+    for (const { key, value } of rows) {
+      buffer.set(value)
+      yield { key, value: buffer.subarray(0, value.length) }
+    }
+  }
+  const builder = new BackendBuilder(engine)
+  expect(await builder.writeRows(transient(), 50_000)).toBe(rows.length)
+  await builder.finish()
   expect(await readAndClose(engine)).toEqual(digests(rows))
 })
