@@ -1,7 +1,6 @@
 const { closeSync, existsSync, fstatSync, openSync, readSync } = require('node:fs')
 const { createRequire } = require('node:module')
 const { dirname, resolve, sep } = require('node:path')
-const { cachedDataVersionTag } = require('node:v8')
 const { Script } = require('node:vm')
 const { CodeCache } = require('./code-cache.js')
 const { isRuntimeTuningDisabled } = require('./runtime-tuning.js')
@@ -22,7 +21,9 @@ let cache
 /** The daemon's bundle replaces this, because it changes V8 flags after startup. */
 let withDefaultV8Flags = (work) => work()
 /** Identifies V8's version and flags. */
-const tagAtStart = cachedDataVersionTag()
+const v8Tag = () => require('node:v8').cachedDataVersionTag()
+/** Set only in the daemon: the tools change no V8 flag, and need not load `node:v8`. */
+let tagAtStart
 
 /** The wrapped source of a file, and its hash. */
 function sourceOf(file) {
@@ -81,6 +82,7 @@ function loadBundle(program = 'etcd') {
   // Node.js applies source maps only to files that it compiles itself.
   if (process.sourceMapsEnabled || isRuntimeTuningDisabled())
     return { exports: require(bundle), scripts, cached }
+  if (program === 'etcd') tagAtStart ??= v8Tag()
   const standardLoader = require.extensions['.js']
   require.extensions['.cjs'] = (loading, file) =>
     file.startsWith(FOLDER) ? compile(loading, file) : standardLoader(loading, file)
@@ -100,7 +102,7 @@ function endReading() {
 /** Writes the code cache of each file that was loaded without one. */
 function keepCompiled() {
   // With little memory the daemon changes V8 flags, and the next start would reject such a cache.
-  if (withDefaultV8Flags(cachedDataVersionTag) !== tagAtStart) return
+  if (tagAtStart !== undefined && withDefaultV8Flags(v8Tag) !== tagAtStart) return
   for (const [file, { script, hash }] of scripts) {
     if (cached.has(file)) continue
     cache.write(file, hash, () => withDefaultV8Flags(() => script.createCachedData()))

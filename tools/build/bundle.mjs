@@ -30,6 +30,8 @@ const UNUSED = new Set([
   '@fastify/fast-json-stringify-compiler',
   'light-my-request',
 ])
+/** See `deferBuiltinRequires`. */
+const DEFERRED_BUILTINS = ['node:crypto', 'node:dns/promises', 'node:os', 'node:tls', 'node:tty']
 /** A static import of a local module, as the compiler emits it. */
 const IMPORT = /^(?:import|export) (?:.* from )?'(\.[^']+\.js)'/gm
 /** Entry points of worker threads. Each becomes one self-contained file. */
@@ -181,6 +183,26 @@ function removeBuiltinRequires() {
   }
 }
 removeBuiltinRequires()
+/**
+ * Makes etcdctl load the modules of Node.js that few commands need where they are used. `node:tls`
+ * alone costs a fifth of a small command, because loading it starts to parse all trusted CAs.
+ */
+function deferBuiltinRequires() {
+  for (const name of readdirSync(folder).filter((file) => /^etcdctl.*\.cjs$/.test(file))) {
+    let code = readFileSync(join(folder, name), 'utf8')
+    for (const builtin of DEFERRED_BUILTINS) {
+      const variable = builtin.replace(/\W/g, '_')
+      // Without the parentheses, `new` would apply to the function.
+      const loading = `(process.getBuiltinModule("${builtin}"))`
+      // The declaration's line stays, so that the source map remains valid.
+      code = code
+        .replace(`let ${variable} = require("${builtin}");`, '')
+        .replace(new RegExp(`\\b${variable}\\b`, 'g'), loading)
+    }
+    writeFileSync(join(folder, name), code)
+  }
+}
+deferBuiltinRequires()
 for (const name of readdirSync(folder)) {
   if (name.endsWith('.cjs')) sealFile(join(folder, name))
 }

@@ -3,6 +3,8 @@
  * requests, so that V8 compiles the code of a start and of the first requests. The members use free
  * ports and a temporary directory. An argument names another installation than this one.
  */
+import { spawn } from 'node:child_process'
+import { once } from 'node:events'
 import { mkdirSync, mkdtempSync, rmSync } from 'node:fs'
 import { createRequire } from 'node:module'
 import { join, resolve } from 'node:path'
@@ -31,15 +33,24 @@ await loadBundle().exports.main([
   ...['--listen-peer-urls', urls[0], '--initial-advertise-peer-urls', urls[0]],
   ...['--initial-cluster', `default=${urls[0]}`],
 ])
-await useCluster()
+const clientUrl = await useCluster()
 // The members have set a restrictive umask, but every user must be able to read the cache.
 process.umask(0o022)
 keepCompiled()
+await useEtcdctl(clientUrl)
 process.exit(0)
+
+/** etcdctl caches the code of its first run, which should therefore make a request. */
+async function useEtcdctl(endpoint) {
+  const words = [join(root, 'bin', 'etcdctl'), '--endpoints', endpoint, 'get', 'key']
+  const variables = Object.entries(process.env).filter(([name]) => !name.startsWith('ETCDCTL_'))
+  const env = Object.fromEntries(variables)
+  await once(spawn(process.execPath, words, { env, stdio: 'ignore' }), 'exit')
+}
 
 /**
  * Two members, to cover the code of a leader and of a follower. They use the same scripts as the
- * member above.
+ * member above. Resolves to a client URL.
  */
 async function useCluster() {
   const { Etcd } = require(join(root, 'dist', 'bundle', 'index.cjs'))
@@ -60,6 +71,7 @@ async function useCluster() {
     await client.close()
     await (await fetch(`${clientUrl}/health`)).text()
   }
+  return first.clientUrl
 }
 
 /** The most common requests. */

@@ -36,7 +36,6 @@ function generateCodeCaches(tree) {
   const env = { PATH: process.env.PATH, LD_LIBRARY_PATH: join(tree, 'node/lib') }
   const run = (program, ...words) =>
     execFileSync(join(tree, program), words, { env, stdio: ['ignore', 'ignore', 'inherit'] })
-  run('etcdctl', 'version')
   run('etcdutl', 'version')
   run('node/bin/node', join(root, 'tools/build/code-cache.mjs'), tree)
   rmSync(join(tree, '.tmp'), { recursive: true })

@@ -71,9 +71,9 @@ export const secureVersion = (version: TlsVersion): SecureVersion =>
  * As in Go. A client could present another certificate in a renegotiation, and it would not be
  * verified.
  */
-const NO_RENEGOTIATION = constants.SSL_OP_NO_RENEGOTIATION
+const noRenegotiation = (): number => constants.SSL_OP_NO_RENEGOTIATION
 /** A resumed session would admit a certificate that has since expired or been revoked. */
-const NO_TICKETS = constants.SSL_OP_NO_TICKET
+const noTickets = (): number => constants.SSL_OP_NO_TICKET
 /** OpenSSL requires a session id context, to separate listeners. Any string will do. */
 const SESSION_CONTEXT = 'etcd'
 
@@ -158,8 +158,8 @@ export class TlsIdentity {
         ...(cas === undefined ? {} : { ca: cas.map(String) }),
         sessionIdContext: SESSION_CONTEXT,
         secureOptions: this.asksForClientCertificate
-          ? NO_RENEGOTIATION | NO_TICKETS
-          : NO_RENEGOTIATION,
+          ? noRenegotiation() | noTickets()
+          : noRenegotiation(),
       }
       this.#server = { pair, trust, context: createSecureContext(options) }
     }

@@ -62,6 +62,14 @@ describeWith(['daemon'], 'the V8 code cache', () => {
     expect(taken).toBe(all)
   })
 
+  test('etcdctl starts without the TLS module, which is slow to load', () => {
+    const script = `require('${ROOT}/bin/load-bundle.js').loadBundle('etcdctl')
+      process.stdout.write(process.moduleLoadList.join())`
+    const { stdout } = spawnSync(process.execPath, ['-e', script], { encoding: 'utf8' })
+    expect(stdout.split(',')).toContain('NativeModule net')
+    expect(stdout.split(',')).not.toContain('NativeModule tls')
+  })
+
   test('is ignored if the source has changed', () => {
     smallProgram(directory)
     expect(loaded(directory)).toBe('1 of 1')
