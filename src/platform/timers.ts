@@ -84,3 +84,6 @@ export function monotonicMs(): number {
   const [seconds, nanoseconds] = process.hrtime()
   return seconds * 1000 + nanoseconds / 1e6
 }
+
+/** Resolves in the next event-loop iteration, after pending I/O and signals were handled. */
+export const nextIteration = (): Promise<void> => new Promise((resolve) => setImmediate(resolve))

@@ -1,10 +1,10 @@
 import { writeFileSync } from 'node:fs'
 import { open } from 'node:fs/promises'
 import { dirname } from 'node:path'
-import { setImmediate } from 'node:timers/promises'
 import { progressLine } from '../../../cli/progress-line.js'
 import { makeDurableDirectory } from '../../../member/compose/durable-directory.js'
 import { nodeDisk } from '../../../platform/fs/disk.js'
+import { nextIteration } from '../../../platform/timers.js'
 import type { Log } from '../../../ports/log.js'
 import { promisedVoid } from '../../../store/backend/promised.js'
 import { type BucketSource, planDatabase } from '../../../store/bolt/database-writer.js'
@@ -46,7 +46,7 @@ export async function writeDatabase(path: string, buckets: readonly BucketSource
         syncing.catch(() => undefined)
       }
       // Signal handlers run only between event-loop iterations.
-      await setImmediate()
+      await nextIteration()
     }
     await syncing
     await file.sync()

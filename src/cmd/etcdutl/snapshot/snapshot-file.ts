@@ -1,12 +1,12 @@
 import { createHash } from 'node:crypto'
 import { closeSync, openSync, readdirSync, statSync } from 'node:fs'
 import { basename, dirname } from 'node:path'
-import { setImmediate } from 'node:timers/promises'
 import { groupBackupFiles, positionOf } from '../../../backup/file-names.js'
 import { snapshotMismatch } from '../../../backup/snapshot-mismatch.js'
 import { CommandFailure, goFailure } from '../../../cli/command-failure.js'
 import { progressLine } from '../../../cli/progress-line.js'
 import { readAhead } from '../../../platform/fs/read-ahead.js'
+import { nextIteration } from '../../../platform/timers.js'
 import type { StoreAccess } from '../backend/file-lock.js'
 import { openDatabase } from '../backend/open-backend.js'
 import { type RestoredContent, type SourceOptions, savedContent } from './saved-content.js'
@@ -41,7 +41,7 @@ export async function verifySnapshotSum(path: string): Promise<void> {
       hash.update(readAt(done, Math.min(READ_BYTES, end - done), true))
       progress.show(done, end)
       // Signal handlers run only between event-loop iterations.
-      await setImmediate()
+      await nextIteration()
     }
     expected = readAt(end, SUM_BYTES)
   } finally {
