@@ -16,10 +16,13 @@ type Table = Pick<Codec<unknown, unknown>, 'name' | 'fields'>
 
 const capitalised = (name: string): string => name.charAt(0).toUpperCase() + name.slice(1)
 
+export const isEmptyList = (items: Iterable<unknown>): boolean =>
+  items[Symbol.iterator]().next().done === true
+
 function isZero(field: Field<unknown>, value: unknown): boolean {
   if (value === undefined) return true
-  if (field.presence === 'repeated' || field.scalar === 'bytes')
-    return (value as ArrayLike<unknown>).length === 0
+  if (field.presence === 'repeated') return isEmptyList(value as Iterable<unknown>)
+  if (field.scalar === 'bytes') return (value as Uint8Array).length === 0
   if (field.scalar === 'enum') return value === field.names?.[0]
   return value === '' || value === 0 || value === 0n || value === false
 }
@@ -41,14 +44,16 @@ function writeValue(out: OutputBuffer, field: Field<unknown>, value: unknown): v
 /** A JSON array, whose elements `writeItem` writes. */
 export function writeJsonList<Item>(
   out: OutputBuffer,
-  items: readonly Item[],
+  items: Iterable<Item>,
   writeItem: (item: Item) => void,
 ): void {
   out.text('[')
-  items.forEach((item, at) => {
-    if (at > 0) out.text(',')
+  let separator = ''
+  for (const item of items) {
+    out.text(separator)
+    separator = ','
     writeItem(item)
-  })
+  }
   out.text(']')
 }
 
@@ -65,7 +70,7 @@ export function writeStructMembers(out: OutputBuffer, table: Table, message: unk
     out.text(name)
     out.text('":')
     if (field.presence !== 'repeated') writeValue(out, field, value)
-    else writeJsonList(out, value as readonly unknown[], (item) => writeValue(out, field, item))
+    else writeJsonList(out, value as Iterable<unknown>, (item) => writeValue(out, field, item))
     if (field.oneof !== undefined) out.text('}')
   }
   return hasMembers

@@ -20,14 +20,25 @@ export function writeProtobuf<Init>(
     out.bytes(writer.buffer, 0, writer.position)
     writer.position = 0
   }
-  for (const { key } of jsonFieldsOf(codec)) {
+  for (const { key, field } of jsonFieldsOf(codec)) {
     const value = (message as Readonly<Record<string, unknown>>)[key]
-    if (Array.isArray(value)) for (const item of value) write({ [key]: [item] })
-    else write({ [key]: value })
+    if (field.presence !== 'repeated') {
+      write({ [key]: value })
+      continue
+    }
+    const list: unknown[] = []
+    const part = { [key]: list }
+    for (const item of (value ?? []) as Iterable<unknown>) {
+      list[0] = item
+      write(part)
+    }
   }
 }
 
-/** Output for a single API message. The JSON and protobuf formats are derived from its codec. */
+/**
+ * Output for a single API message, whose lists may be any iterables. The JSON and protobuf formats
+ * are derived from its codec.
+ */
 export function messageOutput<Value>(
   codec: Codec<Value, Value>,
   message: Value,

@@ -7,6 +7,7 @@ import { CHUNK_BYTES } from '../../../../src/cli/output-buffer.js'
 import type { OutputFormat } from '../../../../src/cli/output-format.js'
 import { outputBytes, printResult } from '../../../../src/cli/printable.js'
 import { rangeOutput } from '../../../../src/cmd/etcdctl/commands/kv/get.js'
+import { lazyRangeMethod } from '../../../../src/cmd/etcdctl/commands/kv/lazy-range.js'
 import { KeyValue } from '../../../../src/wire/mvccpb.js'
 import { RangeResponse } from '../../../../src/wire/rpc.js'
 
@@ -50,7 +51,8 @@ test.each<[OutputFormat, boolean, () => string]>([
 ])('a range is printed in chunks: %s, hex %s', (format, isHex, expected) => {
   const chunks: Buffer[] = []
   const out = (data: string | Uint8Array): void => void chunks.push(Buffer.from(data))
-  printResult({ out }, rangeOutput(response, { isHex }), format, isHex)
+  const received = lazyRangeMethod.response.decode(RangeResponse.encode(response))
+  printResult({ out }, rangeOutput(received, { isHex }), format, isHex)
   expect(Buffer.concat(chunks).equals(bytesFromText(expected()))).toBe(true)
   // Only a single value with its protobuf tags may exceed a chunk.
   expect(Math.max(...chunks.map(({ length }) => length))).toBeLessThan(CHUNK_BYTES + 20)
@@ -67,4 +69,10 @@ test.each([
     out.text(text)
   })
   expect(Buffer.compare(written, bytesFromText(`>${text}`))).toBe(0)
+})
+
+test('an invalid pair fails the command', () => {
+  // The key claims five bytes, in a pair of two.
+  const { kvs } = lazyRangeMethod.response.decode(Uint8Array.of(0x12, 2, 0x0a, 5))
+  expect(() => [...kvs]).toThrow('the server sent an invalid key-value pair: unexpected EOF')
 })

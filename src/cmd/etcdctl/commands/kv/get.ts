@@ -6,7 +6,7 @@ import { goQuote } from '../../../../cli/go-value.js'
 import { CHUNK_BYTES, type OutputBuffer } from '../../../../cli/output-buffer.js'
 import type { ParsedArgs } from '../../../../cli/parse-args.js'
 import { fieldLine, type Output, type Printable } from '../../../../cli/printable.js'
-import { METHODS } from '../../../../client/methods.js'
+import type { KeyValue } from '../../../../wire/mvccpb.js'
 import { RangeRequest, RangeResponse } from '../../../../wire/rpc.js'
 import { keyRangeOf } from '../../arguments/key-range.js'
 import {
@@ -15,14 +15,16 @@ import {
   writeKeyValue,
   writeKeyValueFields,
 } from '../../output/fields.js'
+import { isEmptyList } from '../../output/go-struct-json.js'
 import { messageOutput } from '../../output/message.js'
 import { page } from '../../output/pager.js'
 import { hintAtV2 } from '../../session/other-api-hints.js'
 import type { Run, Session } from '../../session/session.js'
+import { type LazyRange, lazyRangeMethod } from './lazy-range.js'
 import { awaitFirstChunk, mergeChunks, rangeChunks } from './range-stream.js'
 
 /** Bytes of keys and values in one part of the `simple` output. */
-const OUTPUT_BYTES = 16 * CHUNK_BYTES
+const OUTPUT_BYTES = 4 * CHUNK_BYTES
 
 const ORDERS: Readonly<Record<string, RangeRequest['sortOrder']>> = {
   '': 'NONE',
@@ -91,7 +93,7 @@ export function rangeRequestOf({ values: flags, args }: ParsedArgs): RangeReques
 
 export function writeRange(
   out: OutputBuffer,
-  { kvs }: Pick<RangeResponse, 'kvs'>,
+  { kvs }: Pick<LazyRange, 'kvs'>,
   form: KeyValueForm,
 ): void {
   for (const kv of kvs) writeKeyValue(out, kv, form)
@@ -99,7 +101,7 @@ export function writeRange(
 
 export function writeRangeFields(
   out: OutputBuffer,
-  { header, kvs, more, count }: RangeResponse,
+  { header, kvs, more, count }: LazyRange,
   isHex: boolean,
 ): void {
   out.text(headerFields(header, isHex))
@@ -107,39 +109,41 @@ export function writeRangeFields(
   out.text(fieldLine('More', more) + fieldLine('Count', count))
 }
 
-export const rangeOutput = (response: RangeResponse, form: KeyValueForm): Printable =>
-  messageOutput(RangeResponse, response, {
+export const rangeOutput = (response: LazyRange, form: KeyValueForm): Printable =>
+  messageOutput(RangeResponse, response as RangeResponse, {
     simple: () => (out) => writeRange(out, response, form),
     fields: (isHex) => (out) => writeRangeFields(out, response, isHex),
   })
 
-type Parts = AsyncIterable<RangeResponse> | readonly RangeResponse[]
-
 /** Divides the `simple` output, so that a pager can wait for its reader between the parts. */
-async function* outputsOf(parts: Parts, form: KeyValueForm): AsyncGenerator<Output, void, void> {
+async function* outputsOf(
+  parts: AsyncIterable<LazyRange> | Iterable<LazyRange>,
+  form: KeyValueForm,
+): AsyncGenerator<Output, void, void> {
+  const outputOf =
+    (kvs: readonly KeyValue[]): Output =>
+    (out) =>
+      writeRange(out, { kvs }, form)
   for await (const { kvs } of parts) {
-    for (let start = 0; start < kvs.length; ) {
-      const some = kvs.slice(start, endOfOutput(kvs, start))
-      yield (out) => writeRange(out, { kvs: some }, form)
-      start += some.length
+    const some: KeyValue[] = []
+    let bytes = 0
+    for (const kv of kvs) {
+      some.push(kv)
+      bytes += kv.key.length + kv.value.length
+      if (bytes < OUTPUT_BYTES) continue
+      yield outputOf(some.splice(0))
+      bytes = 0
     }
+    yield outputOf(some)
   }
-}
-
-/** The index after the last pair of the output that begins at `start`. */
-function endOfOutput(kvs: RangeResponse['kvs'], start: number): number {
-  let end = start
-  for (let bytes = 0, kv = kvs[end]; kv !== undefined && bytes < OUTPUT_BYTES; kv = kvs[++end])
-    bytes += kv.key.length + kv.value.length
-  return end
 }
 
 async function run(session: Session): Promise<void> {
   const { flags } = session
   const request = rangeRequestOf(session.words)
-  const parts: Parts = flags.isOn('stream')
+  const range = flags.isOn('stream')
     ? await awaitFirstChunk(rangeChunks(session, request))
-    : [await session.call(METHODS.range, request)]
+    : await session.call(lazyRangeMethod, request)
   if (flags.isOn('count-only') && session.format !== 'fields') {
     throw badArguments('--count-only is only for `--write-out=fields`')
   }
@@ -149,10 +153,10 @@ async function run(session: Session): Promise<void> {
   }
   const form = { isHex: flags.isOn('hex'), isValueOnly }
   if (session.format === 'simple') {
-    await page(session, outputsOf(parts, form))
-    const isEmpty = Array.isArray(parts) && parts.every(({ kvs }) => kvs.length === 0)
-    if (isEmpty) await hintAtV2(session, { kind: 'key', key: session.args[0] ?? '' })
-  } else session.print(rangeOutput(await mergeChunks(parts), form))
+    await page(session, outputsOf('kvs' in range ? [range] : range, form))
+    if ('kvs' in range && isEmptyList(range.kvs))
+      await hintAtV2(session, { kind: 'key', key: session.args[0] ?? '' })
+  } else session.print(rangeOutput('kvs' in range ? range : await mergeChunks(range), form))
 }
 
 export const getCommand: Command<Run> = {

@@ -47,9 +47,7 @@ export async function awaitFirstChunk(
 }
 
 /** Merges all chunks into one response. */
-export async function mergeChunks(
-  parts: AsyncIterable<RangeResponse> | Iterable<RangeResponse>,
-): Promise<RangeResponse> {
+export async function mergeChunks(parts: AsyncIterable<RangeResponse>): Promise<RangeResponse> {
   const all: RangeResponse['kvs'][number][] = []
   let last = RangeResponse.create({})
   for await (const part of parts) {
