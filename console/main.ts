@@ -1,4 +1,5 @@
 import { readAddress, writeAddress } from './data/address.js'
+import { nameText } from './data/user-name.js'
 import { jobsOf } from './jobs/job-list.js'
 import type { MemberListResponse } from './member/messages.js'
 import { button, h } from './page/elements.js'
@@ -53,7 +54,7 @@ const slot = (id: string): HTMLElement => {
   return element
 }
 
-const reachability = new Reachability(slot('gone'), () => page.calls.page('version'))
+const reachability = new Reachability(slot('gone'), apiBaseUrl())
 const sessions = new Sessions(
   {
     base: apiBaseUrl(),
@@ -118,7 +119,8 @@ function render(): void {
   if (sessions.isPrompting) return
   const { user, isSignedOut } = page.session
   const quiet = { class: 'quiet' }
-  if (user !== undefined) slot('user').append(user, ' ', button('Sign out', signOut, quiet))
+  if (user !== undefined)
+    slot('user').append(nameText(user), ' ', button('Sign out', signOut, quiet))
   if (!isSignedOut) showMemberName().catch(() => undefined)
   offerV2().catch(() => undefined)
   show()
@@ -185,7 +187,7 @@ async function offerV2(): Promise<void> {
 
 slot('menu').addEventListener('click', ({ target }) => {
   // Browsers ignore a link to the current URL, so reload the view explicitly.
-  if (target instanceof HTMLAnchorElement && target.hash === location.hash) show()
+  if (target instanceof HTMLAnchorElement && target.hash === location.hash && shown) show()
 })
 for (const skip of document.querySelectorAll('.skip')) {
   skip.addEventListener('click', (event) => {
@@ -202,8 +204,11 @@ connectPreviewSwitch(slot('previews') as HTMLInputElement)
 window.addEventListener('unhandledrejection', (event) => {
   if (!isAborted(event.reason)) page.notify(messageOf(event.reason))
 })
-window.addEventListener('hashchange', () => {
-  closeDialogs()
-  show()
+slot('main').replaceChildren()
+void reachability.untilServing().then(() => {
+  window.addEventListener('hashchange', () => {
+    closeDialogs()
+    show()
+  })
+  render()
 })
-render()

@@ -1,3 +1,4 @@
+import { nameText } from '../data/user-name.js'
 import { h } from './elements.js'
 import { showFormDialog } from './form-dialog.js'
 import type { Session } from './session.js'
@@ -11,13 +12,13 @@ export function showSignInDialog(
   authenticate: (name: string, password: string) => Promise<void>,
 ): Promise<boolean> {
   const { user } = session
-  const ended = `The session of ${user} has ended: its token expired, or the user was changed.`
+  const ended = `The session of ${nameText(user ?? '')} has ended, because its token is no longer valid.`
   const hasWork = user !== undefined && session.warnings().length > 0
   return showFormDialog({
     title: 'Sign in',
     text: [
       h('p', {}, user === undefined ? NEEDS_USER : ended),
-      hasWork && h('p', {}, `Sign in as ${user} again to continue the unfinished work.`),
+      hasWork && h('p', {}, `Sign in as ${nameText(user)} again to continue the unfinished work.`),
     ],
     fields: [
       { name: 'name', label: 'User' },

@@ -1,7 +1,7 @@
 import { writeAddress } from '../../data/address.js'
 import { type ByteString, fromBase64 } from '../../data/byte-string.js'
 import { countText } from '../../data/format-numbers.js'
-import { idName } from '../../data/hex-ids.js'
+import { leaseName } from '../../data/hex-ids.js'
 import { nameOfKey } from '../../data/keys/key-name.js'
 import { kubernetesOwns } from '../../data/kubernetes/kubernetes-owned.js'
 import type { ValueFormat } from '../../data/values/value-formats.js'
@@ -298,6 +298,6 @@ export class KeyDetail {
 
 function leaseLink(lease: string | undefined): HTMLElement | string {
   if (lease === undefined) return 'none'
-  const id = idName(lease)
+  const id = leaseName(lease)
   return link(id, writeAddress('leases', { id }))
 }

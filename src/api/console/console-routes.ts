@@ -1,8 +1,16 @@
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify'
-import type { ConsolePage } from './console-page.js'
+import type { ConsoleStatus } from '../../base/console-status.js'
+import { ConsolePage } from './console-page.js'
 
 /** Registers `/console/`, subject to the common access rules. */
-export function registerConsoleRoutes(app: FastifyInstance, page: ConsolePage): void {
+export function registerConsoleRoutes(
+  app: FastifyInstance,
+  source: { consoleStatus(): ConsoleStatus },
+  page = new ConsolePage(),
+): void {
+  app.get('/console/status', (_request, reply) =>
+    reply.header('Cache-Control', 'no-store').send(source.consoleStatus()),
+  )
   app.all('/console/*', (request: FastifyRequest, reply: FastifyReply) => {
     const { '*': name = '' } = request.params as Readonly<Record<string, string>>
     reply.hijack()

@@ -2,6 +2,7 @@ import type { IncomingMessage } from 'node:http'
 import { promisify } from 'node:util'
 import { gzip } from 'node:zlib'
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify'
+import type { ConsoleStatus } from '../../base/console-status.js'
 import { acceptsGzip } from '../../net/http1/request/accept-encoding.js'
 import { sendNotAllowed, sendText } from '../../net/http1/response/fastify-reply.js'
 import { TEXT_TYPE } from '../../net/http1/response/send.js'
@@ -40,6 +41,7 @@ export interface OpsSource extends HealthSource {
   mayReadTenants?(request: IncomingMessage): boolean
   /** The fields of `/debug/vars` other than `cmdline`. */
   debugVars(): Readonly<Record<string, unknown>>
+  consoleStatus(): ConsoleStatus
   /** Called after each `/health` request with the response body. */
   onHealthChecked(isHealthy: boolean, body: string): void
 }

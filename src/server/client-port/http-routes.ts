@@ -1,7 +1,6 @@
 import type { Socket } from 'node:net'
 import type { Duplex } from 'node:stream'
 import type { FastifyInstance } from 'fastify'
-import { ConsolePage } from '../../api/console/console-page.js'
 import { registerConsoleRoutes } from '../../api/console/console-routes.js'
 import { registerGatewayRoutes } from '../../api/gateway/gateway-routes.js'
 import type { Gateway } from '../../api/gateway/json-gateway.js'
@@ -62,7 +61,7 @@ export async function createClientHttp(options: ClientHttpOptions): Promise<Clie
       registerInfoRoutes(instance, source)
       if (config.enablePprof) registerProfileRoutes(instance)
       if (gateway !== undefined) registerGatewayRoutes(instance, gateway)
-      if (config.enableConsole) registerConsoleRoutes(instance, new ConsolePage())
+      if (config.enableConsole) registerConsoleRoutes(instance, source)
     },
     maybeUpgrade:
       gateway &&

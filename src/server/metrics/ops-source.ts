@@ -1,5 +1,6 @@
 import type { Metrics } from '../../api/ops/metrics.js'
 import type { OpsSource } from '../../api/ops/ops-routes.js'
+import type { ConsoleStatus } from '../../base/console-status.js'
 import { DaemonError } from '../../base/errors.js'
 import type { InactiveReason } from '../../base/health-state.js'
 import { SERVER_VERSION } from '../../base/version.js'
@@ -17,6 +18,19 @@ interface ProbedServer {
   readonly currentMember: () => Member | undefined
   /** Undefined while clients are served. */
   readonly inactiveReason?: () => InactiveReason | undefined
+}
+
+/** The other voters, if an anonymous caller may list the members. */
+function publicVoters(member: Member, reason: InactiveReason | undefined): ConsoleStatus['voters'] {
+  const own = member.membership.member(member.id)
+  // A member that is still catching up may not know yet that authentication is enabled.
+  const isAuthKnown =
+    reason === undefined || (reason === 'waiting_for_quorum' && Boolean(own?.clientUrls.length))
+  if (!isAuthKnown || member.auth.isEnabled) return []
+  return member.membership
+    .votingMembers()
+    .filter(({ id, name }) => id !== member.id && name !== '')
+    .map(({ name, clientUrls }) => ({ name, clientUrls }))
 }
 
 const READ_CHECK = 'linearizable_read'
@@ -47,6 +61,12 @@ export function createEarlyOpsSource(
     debugVars: () => {
       const member = currentMember()
       return member === undefined ? {} : debugVars(member)
+    },
+    consoleStatus: () => {
+      const member = currentMember()
+      const reason = inactiveReason()
+      const voters = member === undefined ? [] : publicVoters(member, reason)
+      return { inactiveReason: reason, isLearner: member?.isLearner === true, voters }
     },
     onHealthChecked: (isHealthy, output) => {
       metrics.add(isHealthy ? 'etcd_server_health_success' : 'etcd_server_health_failures')

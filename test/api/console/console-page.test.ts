@@ -23,7 +23,11 @@ beforeAll(() => {
 afterAll(() => rmSync(directory, { recursive: true, force: true }))
 beforeEach(() => {
   app = fastify()
-  registerConsoleRoutes(app, new ConsolePage(directory))
+  registerConsoleRoutes(
+    app,
+    { consoleStatus: () => ({ isLearner: false, voters: [] }) },
+    new ConsolePage(directory),
+  )
 })
 afterEach(() => app.close())
 

@@ -47,6 +47,7 @@ const source: OpsSource = {
   },
   metricsText: async () => '# nothing\n',
   debugVars: () => ({ 'raft.status': { id: '1' } }),
+  consoleStatus: () => ({ isLearner: member.isLearner, voters: [] }),
   onHealthChecked: (isHealthy) => member.checked.push(isHealthy),
   onUnhealthy: (line, fields) => member.reasons.push([line, fields]),
   onChecked: (page, check, isHealthy) => member.checks.push(`${page} ${check} ${isHealthy}`),

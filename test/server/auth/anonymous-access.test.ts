@@ -78,6 +78,7 @@ const CLIENT_PORT: readonly Row[] = [
   // These redirect at most.
   ...rows([], '/ /console /v3'),
   { route: '/debug/pprof/*', paths: ['/debug/pprof/cmdline'], open: ['GET'] },
+  ...rows(['GET'], '/console/status'),
   { route: '/console/*', paths: ['/console/'], open: READ },
   // The methods of the gateway have the rows of gRPC.
   { route: '/v3/*', paths: ['/v3/openapi.json'], open: READ },

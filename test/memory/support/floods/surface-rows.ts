@@ -107,7 +107,7 @@ export const ROUTE_ROWS: ReadonlyMap<string, string> = new Map([
     ...['/', '/console', '/debug/pprof', '/debug/vars', '/health', '/metrics', '/v3', '/version'],
     ...['/livez', '/livez/serializable_read', '/readyz', '/readyz/data_corruption'],
     ...['/readyz/linearizable_read', '/readyz/non_learner', '/readyz/serializable_read'],
-    ...['/v2/machines', '/v2/members'],
+    ...['/console/status', '/v2/machines', '/v2/members'],
   ].map((path) => [path, `GET ${path}`] as const),
   ['/console/*', 'GET /console/'],
   ['/debug/pprof/*', 'GET /debug/pprof/cmdline'],

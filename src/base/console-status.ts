@@ -1,0 +1,13 @@
+import type { InactiveReason } from './health-state.js'
+
+/**
+ * The body of `/console/status`. A member that is starting, or is a learner, rejects or delays the
+ * calls of the console, so the console asks this first. It needs no credentials.
+ */
+export interface ConsoleStatus {
+  /** Omitted while the member serves clients. */
+  readonly inactiveReason?: InactiveReason | undefined
+  readonly isLearner: boolean
+  /** The other voters. Empty if authentication is enabled, because only users may list members. */
+  readonly voters: readonly Readonly<{ name: string; clientUrls: readonly string[] }>[]
+}
