@@ -4,6 +4,7 @@ import { failureText } from '../../base/failure-text.js'
 import { quoteGo } from '../../base/format/go-json.js'
 import { exhaustive } from '../../base/invariant.js'
 import { createV2AuthError, type V2AuthErrorCode, v2AuthErrors } from '../../base/v2/auth-errors.js'
+import { HIDDEN_HEADER, HIDDEN_PARAMETER } from '../../base/v2/hidden-keys.js'
 import { parseRoleRequest, parseUserRequest } from '../../core/auth/v2-json.js'
 import { encodeRole, isEmptyPermissions, type V2Role } from '../../core/auth/v2-role.js'
 import { encodeUser, type V2User } from '../../core/auth/v2-user.js'
@@ -112,8 +113,10 @@ export class AuthHandler {
     const exchange = { request, response, target, baseHeaders, headers, client }
     if (isEnable) this.#serve(exchange, 'GET,PUT,DELETE', () => this.#enable(exchange))
     else if (name === undefined) {
-      this.#serve(exchange, 'GET', () =>
-        kind === 'users' ? this.#users(target) : this.#roles(target),
+      const listsHidden = new URLSearchParams(target.query).get(HIDDEN_PARAMETER) === 'true'
+      const confirmed = listsHidden ? [...headers, HIDDEN_HEADER, 'true'] : headers
+      this.#serve({ ...exchange, headers: confirmed }, 'GET', () =>
+        kind === 'users' ? this.#users(target, listsHidden) : this.#roles(target, listsHidden),
       )
     } else if (kind === 'users') {
       this.#serve(exchange, 'GET,PUT,DELETE', () => this.#user(exchange, name))
@@ -178,8 +181,8 @@ export class AuthHandler {
     return EMPTY
   }
 
-  #users(target: Target): JsonResponse {
-    const users = this.#store.users()
+  #users(target: Target, listsHidden: boolean): JsonResponse {
+    const users = this.#store.users(listsHidden)
     checkQuery(target)
     const shown = users.map((user) =>
       encodeShownUser(
@@ -200,8 +203,8 @@ export class AuthHandler {
     }
   }
 
-  #roles(target: Target): JsonResponse {
-    const roles = this.#store.roles()
+  #roles(target: Target, listsHidden: boolean): JsonResponse {
+    const roles = this.#store.roles(listsHidden)
     checkQuery(target)
     return jsonResponse(`{"roles":[${roles.map(encodeRole).join(',')}]}`)
   }
@@ -264,7 +267,7 @@ function encodeShownUser({ user }: V2User, roles: readonly V2Role[]): string {
 
 const encodePublicUser = (user: V2User): string => encodeUser({ ...user, password: '' })
 
-/** Query parameters are ignored, but must be well formed. */
+/** As in etcd, a query must be well formed even where it is ignored. */
 function checkQuery({ query }: Target): void {
   const problem = query === '' ? undefined : addGoQuery(new Form(), query)
   if (problem !== undefined) throw AuthFailure.internal(problem)

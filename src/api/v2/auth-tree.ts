@@ -76,12 +76,12 @@ export class AuthTree {
   }
 
   /** Sorted names, by a local read. Names that begin with `_` are hidden. */
-  userNames(): readonly string[] {
-    return this.#names(USERS)
+  userNames(listsHidden: boolean): readonly string[] {
+    return this.#names(USERS, listsHidden)
   }
 
-  roleNames(): readonly string[] {
-    return this.#names(ROLES)
+  roleNames(listsHidden: boolean): readonly string[] {
+    return this.#names(ROLES, listsHidden)
   }
 
   /**
@@ -130,10 +130,10 @@ export class AuthTree {
     this.#isPrepared = true
   }
 
-  #get(path: string): V2Event {
+  #get(path: string, listsHidden = false): V2Event {
     const source = this.#source
-    const nowMs = source.nowMs()
-    return eventOf(source.store().get({ path, nowMs, isRecursive: false, isSorted: false }))
+    const options = { path, nowMs: source.nowMs(), listsHidden }
+    return eventOf(source.store().get({ ...options, isRecursive: false, isSorted: false }))
   }
 
   async #quorumGet(path: string): Promise<V2Event> {
@@ -144,9 +144,9 @@ export class AuthTree {
     return this.#get(path)
   }
 
-  #names(directory: string): readonly string[] {
+  #names(directory: string, listsHidden: boolean): readonly string[] {
     try {
-      const { nodes = [] } = this.#get(directory).node
+      const { nodes = [] } = this.#get(directory, listsHidden).node
       return nodes.map(({ key }) => key.slice(key.lastIndexOf('/') + 1)).sort(compareGo)
     } catch (thrown) {
       if (isStoreError(thrown, V2_CODES.keyNotFound)) return []

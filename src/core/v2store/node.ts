@@ -114,14 +114,15 @@ export class TreeNode {
   }
 
   /**
-   * The node with its non-hidden children, or all descendants if recursive. Cost: the listed nodes,
-   * and sorting them. Iterative, because users control the depth of the tree.
+   * The node with its children, or all descendants if recursive. Cost: the listed nodes, and
+   * sorting them. Iterative, because users control the depth of the tree.
    */
   list(options: {
     readonly nowMs: number
     readonly key: string
     readonly isRecursive: boolean
     readonly isSorted: boolean
+    readonly listsHidden?: boolean | undefined
   }): V2NodeView {
     const { nowMs, isRecursive, isSorted } = options
     const top = this.#fields(nowMs, options.key)
@@ -130,7 +131,7 @@ export class TreeNode {
     const rest: { from: TreeNode; into: V2NodeView[] }[] = [{ from: this, into: nodes }]
     for (let next = rest.pop(); next !== undefined; next = rest.pop()) {
       for (const child of next.from.children?.values() ?? []) {
-        if (child.isHidden) continue
+        if (child.isHidden && options.listsHidden !== true) continue
         const fields = child.#fields(nowMs, child.path)
         if (!isRecursive || !child.isDirectory) {
           next.into.push(fields)

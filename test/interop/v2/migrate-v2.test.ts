@@ -121,6 +121,17 @@ describeWith(['daemon', 'etcd', 'etcdctl'], 'migrate-v2', () => {
       expect(await v3(cluster, '/hid')).toEqual({ '/hid/_dir/_key': 'x', '/hid/plain': 'x' })
   })
 
+  test('--users includes hidden users, or says that the source does not list them', async () => {
+    for (const cluster of [ours, debian]) {
+      const init = { method: 'PUT', body: '{"user":"_job","password":"p"}' }
+      const url = `${cluster.endpoints[0]}/v2/auth/users/_job`
+      await until('the user is added', async () => (await fetch(url, init)).ok)
+      const { stdout } = await migrate(...from(cluster), '--users').ended
+      expect(stdout.includes("user add '_job'")).toBe(cluster === ours)
+      expect(stdout.includes('does not list users')).toBe(cluster === debian)
+    }
+  })
+
   const directions = [
     ['ours', 'ours'],
     ['etcd', 'ours'],

@@ -9,6 +9,8 @@ import { roleNamesOf, type V2Role, type V2User } from '../../../client/v2/admin.
 export interface V2Users {
   readonly roles: readonly V2Role[]
   readonly users: readonly V2User[]
+  /** Whether the source omits the names that start with `_`. Default: false. */
+  readonly mayLackHidden?: boolean
 }
 
 /** The v2 role of unauthenticated clients. In v3, such clients have no access to keys. */
@@ -47,7 +49,12 @@ function* grantCommands({ role, permissions }: V2Role, cut: string): Generator<s
 }
 
 /** Yields one command per line. `cut` is the prefix that the migration strips from each key. */
-export function* usersScript({ roles, users }: V2Users, cut: string): Generator<string> {
+export function* usersScript(
+  { roles, users, mayLackHidden }: V2Users,
+  cut: string,
+): Generator<string> {
+  if (mayLackHidden === true)
+    yield '# The source does not list users and roles whose name starts with "_". Add them too.'
   for (const role of roles) {
     if (role.role === ROOT) continue
     if (role.role === GUEST) {

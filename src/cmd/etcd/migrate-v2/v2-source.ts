@@ -74,12 +74,15 @@ export class V2Source {
 
   /** All users and roles; none where authentication was never set up. */
   async readUsers(): Promise<V2Users> {
+    let mayLackHidden = false
+    const query = { [HIDDEN_PARAMETER]: 'true' }
     const list = async (name: 'roles' | 'users'): Promise<never[]> => {
-      const reply = await this.#request({ method: 'GET', path: `/v2/auth/${name}` })
+      const reply = await this.#request({ method: 'GET', path: `/v2/auth/${name}`, query })
       if (reply.status !== 200) throw refusalOf(reply)
+      mayLackHidden ||= reply.hasHiddenKeys !== true
       return (JSON.parse(reply.body) as Record<string, never[] | null>)[name] ?? []
     }
-    return { roles: await list('roles'), users: await list('users') }
+    return { roles: await list('roles'), users: await list('users'), mayLackHidden }
   }
 
   /**
