@@ -1,5 +1,5 @@
 import { X509Certificate } from 'node:crypto'
-import { hostname } from 'node:os'
+import { hostname, totalmem } from 'node:os'
 import { join } from 'node:path'
 import { failureText } from '../../base/failure-text.js'
 import { MemoryBudget } from '../../base/scheduling/memory-budget.js'
@@ -28,12 +28,13 @@ import {
   memoryLimitOf,
 } from '../../proxy/grpc/grpc-proxy-settings.js'
 import { discoverEndpoints } from '../../proxy/tcp/srv-endpoints.js'
+import { tuneHeapGrowth } from '../../runtime/heap-growth.js'
 import { deliverOutput, drainCalls } from '../../server/client-port/call-drain.js'
 import { callMemoryOf } from '../../server/client-port/call-memory-of.js'
 import { ConnectionMemory } from '../../server/listeners/connection-memory.js'
 import { warnOfLimits } from '../../server/listeners/limit-warning.js'
 import { Listener, type Services } from '../../server/listeners/listener.js'
-import { budgetBytes, memoryLimit } from '../../server/memory/memory-limit.js'
+import { budgetBytes, ENOUGH_BYTES, memoryLimit } from '../../server/memory/memory-limit.js'
 import { exitOnUncaughtErrors, printOutcome, stopOnSignals } from './process-exit.js'
 import { notifySystemd } from './systemd.js'
 
@@ -185,7 +186,8 @@ async function start(values: FlagValues, log: ProcessLog): Promise<() => Promise
   const identity = await listenIdentity(values, address, log)
   if (values.isOn('insecure-skip-tls-verify'))
     log.warn('--insecure-skip-tls-verify: certificates of members are not verified; for tests only')
-  const budget = new MemoryBudget(budgetBytes(memoryLimit(memoryLimitOf(values) ?? 0)))
+  const limitBytes = memoryLimit(memoryLimitOf(values) ?? 0)
+  const budget = new MemoryBudget(budgetBytes(limitBytes))
   const proxy = createProxy(values, await findEndpoints(values, log), log, budget)
   const grpc = new GrpcServer({
     methods: proxy.methods,
@@ -219,6 +221,8 @@ async function start(values: FlagValues, log: ProcessLog): Promise<() => Promise
   await proxy.start()
   await listener.listen()
   log.info('listening for gRPC proxy client requests', { address })
+  // A proxy's heap is small, so every few large messages would cause a full collection.
+  if ((limitBytes ?? totalmem()) >= ENOUGH_BYTES) tuneHeapGrowth()?.setWorking(true)
   const listeners = [listener]
   const metricsText = values.text('metrics-addr')
   if (metricsText !== '') {
