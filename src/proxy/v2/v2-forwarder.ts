@@ -276,7 +276,8 @@ function relayResponse(
     else response.appendHeader(name, value)
   }
   beginResponse(response, upstream.statusCode ?? 502, [])
-  response.flushHeaders()
+  // The client of a watch needs the headers before the first event. Other responses take one write.
+  if (upstream.headers['content-length'] === undefined) response.flushHeaders()
   upstream.on('error', onBreak)
   upstream.once('close', () => {
     if (!upstream.complete) onBreak()

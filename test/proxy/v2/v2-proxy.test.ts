@@ -182,6 +182,13 @@ describe('the proxy forwards', () => {
     expect(options).toMatchObject({ status: 200, body: '' })
   })
 
+  test('the headers of a watch before its first event', async () => {
+    const url = await member((_request, response) => response.flushHeaders())
+    const response = await fetch(`${await proxyTo([url])}/v2/keys/a?wait=true`)
+    expect(response.status).toBe(200)
+    await response.body?.cancel()
+  })
+
   test('a streamed body, and closes it upstream when the client disconnects', async () => {
     let hasMemberLost: (() => void) | undefined
     const lost = new Promise<void>((resolve) => {
