@@ -126,9 +126,10 @@ export class NodeReply implements Reply, ChunkWriter {
     status: number,
     baseHeaders: HeaderList,
     indexes: IndexHeaders,
-    { body }: Body,
+    { body, isAscii }: Body,
   ): void {
-    this.send(status, baseHeaders, indexHeaderList(indexes), body)
+    const headers = [...baseHeaders, ...indexHeaderList(indexes)]
+    sendResponse(this.response, status, headers, body, isAscii ? 'latin1' : 'utf8')
   }
 
   beginWatch(baseHeaders: HeaderList, indexes: IndexHeaders, listener: ChunkListener): ChunkWriter {

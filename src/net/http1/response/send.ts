@@ -13,27 +13,24 @@ export const NO_PROXY_BUFFERING: HeaderList = ['X-Accel-Buffering', 'no']
 
 /**
  * Sends a complete response. Like Go's server, it omits the `Connection` header on an HTTP/1.1
- * keep-alive connection. HTTP/1.0 clients get the header.
+ * keep-alive connection. HTTP/1.0 clients get the header. `latin1` saves two passes over a body
+ * that is known to be ASCII.
  */
 export function sendResponse(
   response: ServerResponse,
   status: number,
   headers: HeaderList,
   body: string | Uint8Array,
+  encoding: 'utf8' | 'latin1' = 'utf8',
 ): void {
-  omitKeepAliveHeaders(response)
-  writeRawResponse(
-    response,
-    statusFor(status, response),
-    [...headers, ...contentLengthHeader(body)],
-    body,
-  )
+  beginResponse(response, status, [...headers, ...contentLengthHeader(body, encoding)])
+  response.end(body, encoding)
 }
 
-export const contentLengthHeader = (body: string | Uint8Array): HeaderList => [
-  'Content-Length',
-  String(Buffer.byteLength(body)),
-]
+export const contentLengthHeader = (
+  body: string | Uint8Array,
+  encoding?: BufferEncoding,
+): HeaderList => ['Content-Length', String(Buffer.byteLength(body, encoding))]
 
 /** Sends a complete response with these headers; Node adds `Date` and `Connection`. */
 export function writeRawResponse(
