@@ -1,4 +1,4 @@
-import type { IncomingMessage } from 'node:http'
+import type { IncomingHttpHeaders } from 'node:http'
 import type { Socket } from 'node:net'
 import type { Duplex } from 'node:stream'
 import { connectionOf } from '../../net/clients/client-connection.js'
@@ -40,7 +40,9 @@ function addressOf(socket: Duplex): string {
  * `Grpc-Timeout` the timeout. `Etcd-Authorization` replaces `Authorization`. Throws JsonError if a
  * header is malformed.
  */
-export function callOptionsOf(request: IncomingMessage): MemoryCallOptions {
+export function callOptionsOf(
+  request: Readonly<{ headers: IncomingHttpHeaders; socket: Duplex }>,
+): MemoryCallOptions {
   const { headers, socket } = request
   const metadata: Record<string, string> = {}
   const own = etcdAuthorizationOf(request)

@@ -18,9 +18,11 @@ import { ChunkedJsonEncoder } from './json-response.js'
 const UNCHUNKED_LENGTH_MAX = 2048
 const NO_LISTENER: ChunkListener = { onClosed: () => undefined, onDrained: () => undefined }
 
+export type JsonReply = Pick<Reply, 'socket' | 'send' | 'beginChunked' | 'drop'>
+
 /** Where a unary response goes. */
 export interface JsonDestination {
-  readonly reply: Reply
+  readonly reply: JsonReply
   readonly baseHeaders: HeaderList
   /** Whether the client sees HTTP chunks. It does not over HTTP/1.0 or a WebSocket. */
   readonly hasChunks: boolean

@@ -69,7 +69,7 @@ export function streamFailure({ status, message }: RpcFailure): string {
     `"http_code":${code}`,
     `"http_status":"${text}"`,
   ]
-  return `{"error":{${parts.join(',')}}}\n`
+  return `{"error":{${parts.join(',')}}}`
 }
 
 /** A JSON string as Go's protojson writes it. */

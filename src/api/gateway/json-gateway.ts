@@ -1,4 +1,4 @@
-import type { IncomingMessage, ServerResponse } from 'node:http'
+import type { IncomingMessage } from 'node:http'
 import { isBytes } from '../../base/any-realm.js'
 import { invariant } from '../../base/invariant.js'
 import { MemoryBudget } from '../../base/scheduling/memory-budget.js'
@@ -9,16 +9,16 @@ import type { CalledMethod, MemoryChannel } from '../../net/grpc/memory-channel.
 import { RpcError } from '../../net/grpc/rpc-error.js'
 import { STATUS } from '../../net/grpc/status.js'
 import type { PostRoutes } from '../../net/http1/fast-path/routes.js'
-import { readBody } from '../../net/http1/request/read-body.js'
-import { destroyOnHalfClose } from '../../net/http1/response/half-close.js'
 import { markUnbounded } from '../../net/http1/response/open-responses.js'
-import { NodeReply, type Reply } from '../../net/http1/response/reply.js'
+import type { Reply } from '../../net/http1/response/reply.js'
 import { type HeaderList, JSON_TYPE, sendResponse } from '../../net/http1/response/send.js'
-import type { ChunkedResponse, RpcFailure, RpcMethod } from '../../ports/rpc.js'
-import { callOptionsOf, fastPathOptionsOf } from './call-options.js'
+import type { ChunkedResponse, PeerCertificate, RpcFailure, RpcMethod } from '../../ports/rpc.js'
+import { fastPathOptionsOf } from './call-options.js'
 import { acquireSlot } from './call-slots.js'
 import { sendChunkedJson, sendJson } from './chunked-response.js'
 import { failureBody, failureHeaders, httpStatusOf, sendFailure } from './error-responses.js'
+import type { Exchange } from './exchange.js'
+import { type HttpCall, HttpExchange } from './http-exchange.js'
 import { JsonError } from './json-parser.js'
 import { encodeRequestShared } from './json-request.js'
 import { messageText } from './json-response.js'
@@ -27,7 +27,7 @@ import { openApiDocument } from './openapi.js'
 import { METHOD_OF_PATH } from './paths.js'
 import { type CertificateNames, rootCertificateOf } from './root-certificate.js'
 import { serveStream } from './streams.js'
-import { isOverWebSocket } from './web-socket-lines.js'
+import type { WebSocketExchange } from './web-socket-exchange.js'
 
 export interface GatewayOptions {
   /** The methods that `channel` calls. */
@@ -55,14 +55,6 @@ type JsonMethod = CalledMethod<Uint8Array, string>
 interface Route {
   readonly method: RpcMethod
   readonly called: JsonMethod
-}
-
-/** One HTTP request and its response. */
-interface Exchange {
-  readonly request: IncomingMessage
-  readonly response: ServerResponse
-  /** Headers of every response, including errors. */
-  readonly headers: HeaderList
 }
 
 /** The v3 API as JSON over HTTP: each request is a call of the method table. */
@@ -109,8 +101,8 @@ export class Gateway {
   }
 
   /** Serves the request for `path`, the part of the URL after `/v3/`. */
-  handle(path: string, exchange: Exchange): void {
-    const { request, response, headers } = exchange
+  handle(path: string, call: HttpCall): void {
+    const { request, response, headers } = call
     if (path === 'openapi.json' && (request.method === 'GET' || request.method === 'HEAD')) {
       try {
         this.#openApi ??= JSON.stringify(openApiDocument(this.#options.methods))
@@ -121,20 +113,35 @@ export class Gateway {
       return
     }
     const route = this.#routes.get(path)
-    if (route === undefined && !METHOD_OF_PATH.has(path)) {
-      sendFailure(response, headers, { status: STATUS.NOT_FOUND, message: 'Not Found' })
-    } else if (request.method !== 'POST') {
+    if (request.method !== 'POST' && METHOD_OF_PATH.has(path)) {
       const message = 'Method Not Allowed'
       sendFailure(response, headers, { status: STATUS.UNIMPLEMENTED, message })
-    } else if (route === undefined) {
-      const message = `unknown method ${METHOD_OF_PATH.get(path)}`
-      sendFailure(response, headers, { status: STATUS.UNIMPLEMENTED, message })
-    } else {
-      const { method } = route
-      if (method.isUnbounded === true || method.kind === 'bidi-stream' || isOverWebSocket(request))
+    } else if (route === undefined) sendFailure(response, headers, missingRoute(path))
+    else {
+      const { method, called } = route
+      if (method.isUnbounded === true || method.kind === 'bidi-stream')
         markUnbounded(response, () => isUnbounded(method, request))
-      if (method.kind === 'unary') this.#unary(route, exchange)
-      else this.#stream(route, exchange)
+      const exchange = new HttpExchange(call)
+      const { certificateNames } = this.#options
+      if (method.kind !== 'unary') this.#stream(route, exchange)
+      else this.#unary(route, exchange, rootCertificateOf(request, called.path, certificateNames))
+    }
+  }
+
+  /** The method that serves `path`, if any. */
+  methodAt(path: string): RpcMethod | undefined {
+    return this.#routes.get(path)?.method
+  }
+
+  /** Like `handle`, for a WebSocket. */
+  handleWebSocket(path: string, exchange: WebSocketExchange): void {
+    const route = this.#routes.get(path)
+    if (route === undefined) exchange.fail(missingRoute(path))
+    else if (route.method.kind !== 'unary') this.#stream(route, exchange)
+    else {
+      // A shutdown closes a WebSocket that has not sent its request.
+      this.#openCalls.begin(exchange).onabort = () => exchange.closeIfSilent()
+      this.#unary(route, exchange, undefined)
     }
   }
 
@@ -199,48 +206,41 @@ export class Gateway {
     const { channel, onError } = this.#options
     const limits = { budget: this.#budget, requestCharactersMax: this.bodyBytesMax }
     const shared = { slots: this.#slots, openCalls: this.#openCalls }
-    const call = { ...route, ...exchange, ...limits, ...shared, channel, onError }
+    const call = { ...route, ...limits, ...shared, exchange, channel, onError }
     serveStream(call).catch((error: unknown) => {
-      const { response, headers } = exchange
-      if (response.headersSent || response.destroyed) response.destroy()
-      else sendFailure(response, headers, this.#failureOf(error))
+      if (!exchange.isClosed) exchange.fail(this.#failureOf(error))
     })
   }
 
-  #unary({ method, called }: Route, { request, response, headers }: Exchange): void {
+  #unary(
+    { method, called }: Route,
+    exchange: Exchange,
+    peerCertificate: PeerCertificate | undefined,
+  ): void {
     const { receiveBytesMax } = this.#options
     const { bodyBytesMax } = this
-    if (isOverWebSocket(request)) {
-      // A shutdown closes a WebSocket that has not sent its request.
-      this.#openCalls.begin(response).onabort = () => request.complete || response.destroy()
-    }
-    readBody(request, bodyBytesMax, (body) => {
+    exchange.readBody(bodyBytesMax, (body) => {
       const call = async (): Promise<void> => {
         if (body.kind === 'too-large') {
           const message = `the request's body is larger than ${bodyBytesMax} bytes`
           throw new RpcError({ status: STATUS.RESOURCE_EXHAUSTED, message })
         }
-        const namesOf = isOverWebSocket(request) ? undefined : this.#options.certificateNames
-        const peerCertificate = rootCertificateOf(request, called.path, namesOf)
-        const given = { ...callOptionsOf(request), peerCertificate }
+        const given = { ...exchange.callOptions(), peerCertificate }
         const encoded = encodeRequestShared(method.request, body.bytes.toString('latin1')).slice()
         checkSize(encoded, receiveBytesMax)
-        const signal = this.#openCalls.begin(response)
-        if (method.isUnbounded === true) destroyOnHalfClose(request, response)
+        const signal = this.#openCalls.begin(exchange)
+        if (method.isUnbounded === true) exchange.closeOnHalfClose()
         // Without an `await`, the handler runs within the time that `readBody` measures.
         const hasSlot = this.#slots.tryAcquire()
-        const options = hasSlot ? given : await acquireSlot(this.#slots, request.socket, given)
+        const options = hasSlot ? given : await acquireSlot(this.#slots, exchange.socket, given)
         const result = await this.#call(called.path, encoded, { ...options, signal }).finally(() =>
           this.#slots.release(),
         )
-        const hasChunks = request.httpVersion === '1.1' && !isOverWebSocket(request)
-        const destination = { reply: new NodeReply(response), baseHeaders: headers, hasChunks }
+        const { destination } = exchange
         if (isBytes(result)) sendJson(destination, called.response.decode(result))
         else sendChunkedJson(destination, method.response, result, this.#budget)
       }
-      call().catch((error: unknown) => {
-        sendFailure(response, headers, this.#failureOf(error))
-      })
+      call().catch((error: unknown) => exchange.fail(this.#failureOf(error)))
     })
   }
 
@@ -270,14 +270,17 @@ export class Gateway {
   }
 }
 
-/**
- * Like `ServerCall.isUnbounded`. A WebSocket can stay silent forever, whereas a request stream with
- * a declared length ends by itself.
- */
+/** The failure for a path without a route, which this member may merely lack. */
+function missingRoute(path: string): RpcFailure {
+  const name = METHOD_OF_PATH.get(path)
+  if (name === undefined) return { status: STATUS.NOT_FOUND, message: 'Not Found' }
+  return { status: STATUS.UNIMPLEMENTED, message: `unknown method ${name}` }
+}
+
+/** Like `ServerCall.isUnbounded`. A request stream with a declared length ends by itself. */
 function isUnbounded(method: RpcMethod, request: IncomingMessage): boolean {
   const { isUnbounded = false } = method
   if (request.complete) return isUnbounded
-  if (isOverWebSocket(request)) return true
   // A streaming method starts at its first request, before the body ends.
   if (isUnbounded) return method.kind !== 'unary'
   return method.kind === 'bidi-stream' && !('content-length' in request.headers)

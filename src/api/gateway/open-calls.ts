@@ -1,7 +1,11 @@
-import type { ServerResponse } from 'node:http'
 import { errors } from '../../base/errors.js'
+import { CANCELLED } from '../../net/grpc/call-failures.js'
 import { RpcError } from '../../net/grpc/rpc-error.js'
 import { STATUS } from '../../net/grpc/status.js'
+import type { Exchange } from './exchange.js'
+
+/** Shared, because the default reason of an abort is a new error with a stack trace. */
+const DISCONNECTED = new RpcError(CANCELLED)
 
 /**
  * The gateway's in-flight calls. Streams last as long as their clients want, so at shutdown they
@@ -12,13 +16,12 @@ export class OpenCalls {
   #isStopped = false
 
   /** Registers a call. The signal aborts if the client disconnects early or the member stops. */
-  begin(response: ServerResponse): AbortSignal {
+  begin(exchange: Pick<Exchange, 'onClose'>): AbortSignal {
     const call = new AbortController()
     this.#open.set(call.signal, call)
-    response.once('close', () => {
+    exchange.onClose((isComplete) => {
       this.#open.delete(call.signal)
-      // An abort creates an error with a stack trace, so skip it for completed responses.
-      if (!response.writableFinished) call.abort()
+      if (!isComplete) call.abort(DISCONNECTED)
     })
     if (this.#isStopped) abortStopped(call)
     return call.signal

@@ -2,22 +2,13 @@
  * The JSON gateway over WebSockets, which etcd offers because browsers cannot stream in both
  * directions over HTTP. Each incoming message is a request; each response line becomes a message.
  */
-import { type IncomingMessage, request as sendRequest } from 'node:http'
-import type { Duplex } from 'node:stream'
-import {
-  acceptWebSocket,
-  endWebSocket,
-  type ServerWebSocket,
-  type WebSocketUpgrade,
-} from '../../net/http1/web-socket.js'
-import { MemorySocket, type SocketOrigin } from '../../net/http2/memory-socket.js'
+import type { IncomingHttpHeaders, IncomingMessage } from 'node:http'
+import { ETCD_AUTHORIZATION } from '../../net/http1/request/etcd-authorization.js'
+import { memoryOf } from '../../net/http1/request/request-memory.js'
+import { acceptWebSocket, type WebSocketUpgrade } from '../../net/http1/web-socket.js'
 import { setInterval } from '../../platform/timers.js'
-import { METHOD_OF_PATH } from './paths.js'
-import { lineSizes, sendLines } from './web-socket-lines.js'
+import { WebSocketExchange, type WebSocketExchangeOptions } from './web-socket-exchange.js'
 
-const GATEWAY_PATH = /^\/v3(?:beta)?\/([^?#]*)/
-/** Methods with a request stream; all others take a single request. */
-const CLIENT_STREAMING_PATHS: ReadonlySet<string> = new Set(['watch', 'lease/keepalive'])
 const TOKEN_PROTOCOL = 'Bearer'
 /**
  * The console's subprotocol, passed on as the header of the same name. It leaves `Authorization` to
@@ -29,69 +20,28 @@ const CONSOLE_PROTOCOL = 'Etcd-Authorization'
 const PING_MS = 25_000
 const TOKEN_COOKIE = /(?:^|;) *token="?([^";]*)/
 
-export const isGatewayPath = (url: string): boolean => GATEWAY_PATH.test(url)
-
-interface WebSocketCall extends WebSocketUpgrade {
+interface WebSocketCall extends WebSocketUpgrade, Pick<WebSocketExchangeOptions, 'method'> {
   /** Whether the request's origin may authenticate with a cookie. */
   readonly maySendCookies: boolean
-  /** Serves an HTTP/1.1 connection with one request. */
-  readonly serve: (socket: Duplex) => unknown
 }
 
-/** Completes the handshake, then relays messages until either side closes. */
-export function serveWebSocket(call: WebSocketCall): void {
-  const headers = innerHeaders(call.request, call.maySendCookies)
-  const offered = protocolsOf(call.request)
+/** Completes the handshake and calls `serve`, or responds with 400. */
+export function serveWebSocket(
+  call: WebSocketCall,
+  serve: (exchange: WebSocketExchange) => void,
+): void {
+  const { request, socket, method } = call
+  const credentials = credentialsOf(request, call.maySendCookies)
+  const offered = protocolsOf(request)
   // Browsers close the connection if the response names a subprotocol that they did not offer.
   const protocol = [CONSOLE_PROTOCOL, TOKEN_PROTOCOL].find((name) => offered.includes(name))
-  acceptWebSocket(call, protocol, (webSocket) => relay(webSocket, call, headers))
-}
-
-/** Connects the WebSocket to an in-memory POST request to the same URL. */
-function relay(
-  webSocket: ServerWebSocket,
-  call: WebSocketCall,
-  headers: Record<string, string>,
-): void {
-  const { request, socket } = call
-  const pair = MemorySocket.createPair(socket as SocketOrigin)
-  const inner = sendRequest({
-    method: 'POST',
-    path: request.url ?? '/',
-    headers,
-    createConnection: () => pair.client,
+  acceptWebSocket(call, protocol, (webSocket) => {
+    const memory = memoryOf(request)
+    const exchange = new WebSocketExchange({ webSocket, socket, credentials, memory, method })
+    const pings = setInterval(() => webSocket.ping(), PING_MS)
+    exchange.onClose(() => clearInterval(pings))
+    serve(exchange)
   })
-  inner.flushHeaders()
-  const path = GATEWAY_PATH.exec(request.url ?? '')?.[1] ?? ''
-  const hasMore = CLIENT_STREAMING_PATHS.has(path) || !METHOD_OF_PATH.has(path)
-  const pings = setInterval(() => webSocket.ping(), PING_MS)
-  const cancel = (): void => {
-    clearInterval(pings)
-    pair.client.destroy()
-  }
-  const end = (): void => {
-    cancel()
-    endWebSocket(socket)
-  }
-  webSocket.on('message', (message: Buffer) => {
-    if (inner.writableEnded) return
-    inner.write(message)
-    const canTakeMore = inner.write('\n')
-    if (!hasMore) inner.end()
-    else if (!canTakeMore) webSocket.pause()
-  })
-  // The WebSocket's own `close` event would wait for the client to close its side too.
-  for (const event of ['end', 'finish', 'close']) socket.once(event, cancel)
-  inner.on('drain', () => webSocket.resume())
-  inner.on('error', end)
-  const sizes: number[] = []
-  lineSizes.set(pair.server, sizes)
-  inner.on('response', (response) => {
-    sendLines(response, sizes, webSocket, call)
-    response.on('end', end)
-    response.on('error', end)
-  })
-  call.serve(pair.server)
 }
 
 const protocolsOf = ({ headers }: IncomingMessage): readonly string[] =>
@@ -116,13 +66,10 @@ function authorizationOf(request: IncomingMessage, maySendCookies: boolean): str
   return token === undefined ? authorization : `Bearer ${token}`
 }
 
-function innerHeaders(request: IncomingMessage, maySendCookies: boolean): Record<string, string> {
-  const { headers } = request
-  const authorization = authorizationOf(request, maySendCookies)
-  const consoleToken = valueAfter(CONSOLE_PROTOCOL, request)
+/** The credentials as the headers of an HTTP request. No other header applies to the call. */
+function credentialsOf(request: IncomingMessage, maySendCookies: boolean): IncomingHttpHeaders {
   return {
-    host: headers.host ?? '',
-    ...(consoleToken !== undefined && { [CONSOLE_PROTOCOL]: consoleToken }),
-    ...(authorization !== undefined && { authorization }),
+    authorization: authorizationOf(request, maySendCookies)?.trimEnd(),
+    [ETCD_AUTHORIZATION]: valueAfter(CONSOLE_PROTOCOL, request),
   }
 }

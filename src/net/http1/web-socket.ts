@@ -11,7 +11,7 @@ const NORMAL_CLOSURE = 1000
 const TRY_AGAIN_LATER = 1013
 /** A close frame has room for 123 bytes. */
 const OUT_OF_MEMORY = 'etcdserver: too many requests: the memory budget for requests is exhausted'
-/** The objects of a WebSocket and of the in-memory request that it carries, bytes. */
+/** The objects of a WebSocket and of the call that it carries, bytes. */
 const WEB_SOCKET_BYTES = 32 * 1024
 /** The header and the mask of a client's control frame, bytes. */
 const CONTROL_HEADER_BYTES = 6

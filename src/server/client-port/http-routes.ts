@@ -63,9 +63,7 @@ export async function createClientHttp(options: ClientHttpOptions): Promise<Clie
       if (gateway !== undefined) registerGatewayRoutes(instance, gateway)
       if (config.enableConsole) registerConsoleRoutes(instance, source)
     },
-    maybeUpgrade:
-      gateway &&
-      webSocketUpgrader({ serve, openAnswers, messageBytesMax: gateway.bodyBytesMax, access }),
+    maybeUpgrade: gateway && webSocketUpgrader({ gateway, openAnswers, access }),
     maybeHandleFirst: (request, response, headers) =>
       v2?.maybeHandle(request, response, headers) === true,
   })

@@ -1,16 +1,15 @@
 import type { IncomingMessage } from 'node:http'
-import type { Duplex } from 'node:stream'
-import { isGatewayPath, serveWebSocket } from '../../api/gateway/web-sockets.js'
+import { gatewayPathOf } from '../../api/gateway/gateway-routes.js'
+import type { Gateway } from '../../api/gateway/json-gateway.js'
+import { serveWebSocket } from '../../api/gateway/web-sockets.js'
 import type { AccessControl } from '../../net/http1/access-control.js'
 import { isWebSocket } from '../../net/http1/request/request-facts.js'
 import type { OpenResponses } from '../../net/http1/response/open-responses.js'
 import { detachConnection } from '../../net/http1/serial-server.js'
 
 interface WebSocketUpgradeOptions {
-  /** Serves the calls that WebSockets carry. */
-  readonly serve: (socket: Duplex) => void
+  readonly gateway: Pick<Gateway, 'bodyBytesMax' | 'handleWebSocket' | 'methodAt'>
   readonly openAnswers: OpenResponses
-  readonly messageBytesMax: number
   readonly access: AccessControl
 }
 
@@ -20,14 +19,18 @@ interface WebSocketUpgradeOptions {
  * as every request of Java's HTTP client does.
  */
 export function webSocketUpgrader(options: WebSocketUpgradeOptions) {
-  const { serve, openAnswers, messageBytesMax, access } = options
+  const { gateway, openAnswers, access } = options
   return (request: IncomingMessage): boolean => {
     const { socket, url = '' } = request
-    if (!isWebSocket(request) || !isGatewayPath(url)) return false
-    openAnswers.addWebSocket(socket)
+    const path = isWebSocket(request) ? gatewayPathOf(url) : undefined
+    if (path === undefined) return false
     const maySendCookies = access.isTrusted(request)
     const head = detachConnection(socket)
-    serveWebSocket({ request, socket, head, messageBytesMax, maySendCookies, serve })
+    const upgrade = { request, socket, head, messageBytesMax: gateway.bodyBytesMax }
+    serveWebSocket({ ...upgrade, maySendCookies, method: gateway.methodAt(path) }, (exchange) => {
+      openAnswers.addWebSocket(socket, exchange)
+      gateway.handleWebSocket(path, exchange)
+    })
     return true
   }
 }

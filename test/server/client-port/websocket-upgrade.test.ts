@@ -1,6 +1,6 @@
 // Goal: a browser, which cannot set headers, can pass its token to the gateway, and gets back a
-// subprotocol that it offered. Method: the upgrade handler in a server that echoes the
-// Authorization header.
+// subprotocol that it offered. Method: the upgrade handler with a gateway that echoes the
+// call's credentials.
 import { once } from 'node:events'
 import type { AddressInfo, Server } from 'node:net'
 import { afterAll, beforeAll, expect, test } from 'vitest'
@@ -17,15 +17,20 @@ let host = ''
 beforeAll(async () => {
   const access = new AccessControl({ corsOrigins: [FRIEND, '*'], hostWhitelist: [] })
   const maybeUpgrade = webSocketUpgrader({
-    serve: (socket) => server.emit('connection', socket),
+    gateway: {
+      bodyBytesMax: 1000,
+      methodAt: () => undefined,
+      handleWebSocket(_path, exchange) {
+        const { authorization = 'none', token = '' } = exchange.callOptions().metadata ?? {}
+        exchange.destination.reply.send(200, [], [], `${authorization}${token}`)
+      },
+    },
     openAnswers: new OpenResponses(),
-    messageBytesMax: 1000,
     access,
   })
   server = createGoHttpServer((request, response) => {
     if (access.admit(request, response) === undefined || maybeUpgrade(request)) return
-    const { authorization = 'none', 'etcd-authorization': token = '' } = request.headers
-    response.end(`${authorization}${String(token)}\n`)
+    response.writeHead(404).end()
   })
   server.listen(0, '127.0.0.1')
   await once(server, 'listening')
@@ -45,7 +50,7 @@ test.each([
   [
     'a token that leaves the header to a proxy',
     { ...offers('Etcd-Authorization, abc'), Authorization: 'Basic YTpi' },
-    'Basic YTpiabc',
+    'noneabc',
     'Etcd-Authorization',
   ],
   ['a cookie', COOKIE, 'Bearer abc.1', undefined],
@@ -73,6 +78,10 @@ test.each([
   while (!client.isEnded) await new Promise(setImmediate)
   expect(client.texts).toEqual([authorization])
   expect(client.headers['sec-websocket-protocol']).toBe(protocol)
+})
+
+test('an unclean path is left to the router, which redirects it', async () => {
+  await expect(WebSocketClient.open(`http://${host}/v3//watch`)).rejects.toThrow('404')
 })
 
 test('a token cookie is accepted from the same origin', async () => {

@@ -12,7 +12,9 @@ export const ETCD_AUTHORIZATION = 'etcd-authorization'
  * `undefined` means that `Authorization` applies. An empty value means an anonymous caller,
  * regardless of `Authorization`.
  */
-export function etcdAuthorizationOf({ headers }: IncomingMessage): string | undefined {
+export function etcdAuthorizationOf({
+  headers,
+}: Pick<IncomingMessage, 'headers'>): string | undefined {
   const given = headers[ETCD_AUTHORIZATION]
   return typeof given === 'string' ? given : undefined
 }

@@ -1,8 +1,9 @@
 /** Reads request and response bodies, up to a limit. */
 
 import type { IncomingMessage } from 'node:http'
+import type { Duplex, Readable } from 'node:stream'
 import { SharedQuantum } from '../../../base/scheduling/shared-quantum.js'
-import { CHUNK_OVERHEAD_BYTES, memoryOf } from './request-memory.js'
+import { CHUNK_OVERHEAD_BYTES, memoryOf, type RequestMemory } from './request-memory.js'
 
 /** What Go's ParseForm accepts, bytes. */
 export const FORM_BYTES_MAX = 10 * 1024 * 1024
@@ -27,12 +28,30 @@ export function readBody(
   bytesMax: number,
   done: (body: Body) => void,
 ): void {
+  const memory = memoryOf(request)
+  const reject = (): void => memory?.reject()
+  collectBody({ input: request, socket: request.socket, memory, reject }, bytesMax, done)
+}
+
+interface BodySource {
+  readonly input: Readable
+  readonly socket: Duplex
+  readonly memory: RequestMemory | undefined
+  /** Tells the client that the body exceeds the memory budget. */
+  readonly reject: () => void
+}
+
+/** Like `readBody`, for a body that need not come from an HTTP request. */
+export function collectBody(
+  { input, socket, memory, reject }: BodySource,
+  bytesMax: number,
+  done: (body: Body) => void,
+): void {
   let chunks: Buffer[] = []
   let length = 0
-  const memory = memoryOf(request)
   let chargedBytes = 0
   let isRejected = false
-  request.on('data', (chunk: Buffer) => {
+  input.on('data', (chunk: Buffer) => {
     if (isRejected) return
     length += chunk.length
     const bytes = chunk.length + CHUNK_OVERHEAD_BYTES
@@ -45,7 +64,7 @@ export function readBody(
     memory?.release(chargedBytes)
     chargedBytes = 0
     isRejected = length <= bytesMax
-    if (isRejected) memory?.reject()
+    if (isRejected) reject()
   })
   const deliver = (): void => {
     const startedMs = performance.now()
@@ -56,9 +75,8 @@ export function readBody(
     done({ kind: 'body', bytes })
     quantum.spend(performance.now() - startedMs)
   }
-  request.on('end', () => {
+  input.on('end', () => {
     if (isRejected) return
-    const { socket } = request
     if (length > bytesMax) done({ kind: 'too-large' })
     else if (quantum.leftMs > 0) deliver()
     else quantum.wait(() => socket.destroyed || deliver(), 0)

@@ -65,9 +65,9 @@ export class OpenResponses {
     this.#addUntilEnd(new NodeRequest(response), response)
   }
 
-  /** Counts a WebSocket until it closes. The call that it carries is a request of its own. */
-  addWebSocket(socket: Writable): void {
-    this.#addUntilEnd({ stage: 'unbounded' }, socket)
+  /** Counts a WebSocket until it closes, with the stage of its call. */
+  addWebSocket(socket: Writable, call: Staged): void {
+    this.#addUntilEnd(call, socket)
   }
 
   /** Counts the requests of a fast-path connection, at no cost per request. */
