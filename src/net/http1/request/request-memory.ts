@@ -4,7 +4,12 @@ import type { MemoryAccount } from '../../../base/scheduling/memory-account.js'
 /** The objects of one chunk of input, bytes. */
 export const CHUNK_OVERHEAD_BYTES = 128
 
-const requests = new WeakMap<IncomingMessage, RequestMemory>()
+/**
+ * A property of the request, because a minor collection keeps the values of a WeakMap alive. Every
+ * request, with its response and its body, would then wait for a full collection.
+ */
+const MEMORY = Symbol('request memory')
+type MeteredRequest = IncomingMessage & { [MEMORY]?: RequestMemory }
 
 /** The memory of one request. It is released when the response has been sent. */
 export class RequestMemory {
@@ -15,7 +20,8 @@ export class RequestMemory {
   #isClosed = false
 
   constructor(account: MemoryAccount, response: ServerResponse, sendRejection: () => void) {
-    requests.set(response.req, this)
+    const request: MeteredRequest = response.req
+    request[MEMORY] = this
     this.#sendRejection = sendRejection
     this.account = account
     this.#response = response
@@ -45,5 +51,4 @@ export class RequestMemory {
 }
 
 /** The memory of an admitted request; undefined if its server has no budget. */
-export const memoryOf = (request: IncomingMessage): RequestMemory | undefined =>
-  requests.get(request)
+export const memoryOf = (request: MeteredRequest): RequestMemory | undefined => request[MEMORY]

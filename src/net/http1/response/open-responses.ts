@@ -13,15 +13,17 @@ interface Staged {
   readonly stage: RequestStage
 }
 
-const unboundedResponses = new WeakMap<ServerResponse, () => boolean>()
+/** Not a WeakMap, for the reason that `request-memory.ts` gives. */
+const IS_UNBOUNDED = Symbol('is unbounded')
+type MarkedResponse = ServerResponse & { [IS_UNBOUNDED]?: () => boolean }
 
 /** Declares that a response can wait forever, for as long as `isUnbounded` returns true. */
-export function markUnbounded(response: ServerResponse, isUnbounded = (): boolean => true): void {
-  unboundedResponses.set(response, isUnbounded)
+export function markUnbounded(response: MarkedResponse, isUnbounded = (): boolean => true): void {
+  response[IS_UNBOUNDED] = isUnbounded
 }
 
 class NodeRequest implements Staged {
-  readonly #response: ServerResponse
+  readonly #response: MarkedResponse
 
   constructor(response: ServerResponse) {
     this.#response = response
@@ -29,7 +31,7 @@ class NodeRequest implements Staged {
 
   get stage(): RequestStage {
     const response = this.#response
-    if (unboundedResponses.get(response)?.() === true) return 'unbounded'
+    if (response[IS_UNBOUNDED]?.() === true) return 'unbounded'
     return response.req.complete || response.headersSent ? 'responding' : 'receiving'
   }
 }
