@@ -101,6 +101,15 @@ describeWith(['daemon', 'chromium'], 'the charts of three members', () => {
     await press('Show')
     await page.getByRole('cell', { name: 'Txn with 100 operations' }).first().waitFor()
     await page.getByRole('link', { name: '/registry/pods/space-' }).first().waitFor()
+    const other = cluster.members[1]?.clientUrl
+    const headers = { 'User-Agent': '<img src=x>' }
+    const watch = { method: 'POST', headers, body: '{"create_request":{"key":"YQ=="}}' }
+    const { body } = await fetch(`${other}/v3/watch`, watch)
+    await press('Show clients')
+    await card('Busiest clients')
+      .getByRole('row', { name: /^anonymous 127\.0\.0\.1 .*<img src=x>/ })
+      .waitFor()
+    await body?.cancel()
     await page.locator('h1').click()
     await page.keyboard.press('9')
     await page.getByRole('heading', { name: 'Space', exact: true }).waitFor()
@@ -167,6 +176,8 @@ describeWith(['daemon', 'chromium'], 'the charts of three members', () => {
       .waitFor()
     await press('Show')
     await see(`${name} is not responding.`)
+    await press('Show clients')
+    await card('Busiest clients').getByText(`${name} is not responding.`).waitFor()
   })
 
   test('fits a phone screen', async () => {

@@ -6,6 +6,7 @@ import { text } from 'node:stream/consumers'
 import { expect, onTestFinished, test } from 'vitest'
 import { METHODS } from '../../../../src/client/methods.js'
 import { ClientsRequest, ClientsResponse } from '../../../../src/wire/overviewpb.js'
+import { RangeRequest, WatchCreateRequest } from '../../../../src/wire/rpc.js'
 import { freePort } from '../../../interop/support/ports.js'
 import { startSecureCluster } from './secure-cluster.js'
 
@@ -32,7 +33,7 @@ test.each([0, 1])('all protocols count, with %i client threads', async (clientTh
   const stop = new AbortController()
   const watch = await grpc.stream(METHODS.watch, { signal: stop.signal })
   const keepAlive = await grpc.stream(METHODS.leaseKeepAlive, { signal: stop.signal })
-  for (const name of ['a', 'b']) await watch.send({ createRequest: { key: Buffer.from(name) } })
+  for (const name of ['a', 'b']) await watch.send({ createRequest: WatchCreateRequest.create({ key: Buffer.from(name) }) })
   await keepAlive.send({})
   const byPassword = connect(browser, { user: 'app', password: 'pw' })
   const { token } = await byPassword.call(METHODS.authenticate, { name: 'app', password: 'pw' })
@@ -55,7 +56,7 @@ test.each([0, 1])('all protocols count, with %i client threads', async (clientTh
   const exercise = async () => {
     const before = await listed()
     await grpc.call(METHODS.put, { key, value })
-    await grpc.call(METHODS.txn, { success: [{ requestRange: { key } }] })
+    await grpc.call(METHODS.txn, { success: [{ requestRange: RangeRequest.create({ key }) }] })
     await byPassword.call(METHODS.range, { key })
     const body = JSON.stringify({ key: btoa('key') })
     const post = { method: 'POST', headers: headers('json', token) }
