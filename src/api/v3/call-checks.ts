@@ -9,7 +9,7 @@ import type { CallContext, RequestListener } from '../../ports/rpc.js'
 import type { Codec } from '../../wire/codec.js'
 import type { Caller } from './access.js'
 import type { ServiceContext } from './service-context.js'
-import { isWriteCall } from './write-calls.js'
+import { isWriteCall, type WriteKind, writeKindOf } from './write-calls.js'
 
 /** Whether a learner serves the method. */
 export type LearnerRule = 'refused-on-learner' | 'allowed-on-learner'
@@ -19,7 +19,15 @@ export interface CheckedMethod {
   readonly path: string
   readonly type: 'unary' | 'stream'
   readonly learnerRule: LearnerRule
+  readonly writeKind: WriteKind
 }
+
+/** Describes a method to the checks. */
+export const checkedMethod = (
+  path: string,
+  type: CheckedMethod['type'],
+  learnerRule: LearnerRule,
+): CheckedMethod => ({ path, type, learnerRule, writeKind: writeKindOf(path) })
 
 /**
  * Checks a call with a single request. Returns the caller, or the error that rejects the call. If
@@ -60,13 +68,13 @@ export function recheckWhenCaughtUp(
  */
 function callerOf(
   { access }: ServiceContext,
-  { path }: CheckedMethod,
+  { path, writeKind }: CheckedMethod,
   call: CallContext,
   request: unknown,
 ): Caller | ErrorCode {
   const found = access.authenticate(call)
   const caller = typeof found === 'string' ? ANONYMOUS : found
-  call.meter?.identify(caller.username, isWriteCall(path, request))
+  call.meter?.identify(caller.username, isWriteCall(writeKind, request))
   const refusal = access.authorize(caller, path, request)
   if (refusal === undefined) return caller
   return typeof found === 'string' ? found : refusal

@@ -17,8 +17,8 @@ import { invalidStringCheck } from '../../wire/invalid-strings.js'
 import { InternalRaftRequest } from '../../wire/raft-request.js'
 import type { Caller } from './access.js'
 import {
-  type CheckedMethod,
   checkCall,
+  checkedMethod,
   checkStreamCall,
   type LearnerRule,
   mayBeNewToken,
@@ -96,7 +96,7 @@ export function unary<Request, Response>(
   handle: (request: Request, call: UnaryCall<Response>, bytes: Uint8Array, caller: Caller) => void,
   learnerRule: LearnerRule = 'refused-on-learner',
 ): RpcMethod {
-  const checked: CheckedMethod = { path, type: 'unary', learnerRule }
+  const checked = checkedMethod(path, 'unary', learnerRule)
   const hasInvalidString = path === LOGIN_PATH ? undefined : invalidStringCheck(codecs.request)
   const retryWhenCaughtUp = (call: UnaryCall<Response>, encoded: Uint8Array): void => {
     const request = codecs.request.decode(encoded)
@@ -154,7 +154,7 @@ export function bidiStream<Request, Response>(
   },
   handle: (call: StreamCall<Response>) => RequestListener<Request>,
 ): RpcMethod {
-  const checked: CheckedMethod = { path, type: 'stream', learnerRule: 'refused-on-learner' }
+  const checked = checkedMethod(path, 'stream', 'refused-on-learner')
   const method: ClientStreamMethod<Request, Response> = {
     kind: 'bidi-stream',
     path,
@@ -184,7 +184,7 @@ export function serverStream<Request, Response>(
   handle: (request: Request, call: StreamCall<Response>) => void,
   learnerRule: LearnerRule = 'refused-on-learner',
 ): RpcMethod {
-  const checked: CheckedMethod = { path, type: 'stream', learnerRule }
+  const checked = checkedMethod(path, 'stream', learnerRule)
   return {
     kind: 'server-stream',
     path,

@@ -15,6 +15,15 @@ const WRITES: ReadonlySet<string> = new Set([
   '/v3electionpb.Election/Resign',
 ])
 
-/** Whether a request asks to change keys or leases. */
-export const isWriteCall = (path: string, request: unknown): boolean =>
-  path === TXN ? !isReadOnlyTxn(request as TxnRequest) : WRITES.has(path)
+/** Whether the requests of a method ask to change keys or leases. */
+export type WriteKind = 'always' | 'never' | 'transaction'
+
+/** Classifies a method once, so that its calls need no lookup. */
+export function writeKindOf(path: string): WriteKind {
+  if (path === TXN) return 'transaction'
+  return WRITES.has(path) ? 'always' : 'never'
+}
+
+/** Whether this request asks to change keys or leases. */
+export const isWriteCall = (kind: WriteKind, request: unknown): boolean =>
+  kind === 'transaction' ? !isReadOnlyTxn(request as TxnRequest) : kind === 'always'

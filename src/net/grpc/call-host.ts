@@ -1,6 +1,7 @@
 import type { Duplex } from 'node:stream'
 import type { MemoryAccount } from '../../base/scheduling/memory-account.js'
 import type { PeerCertificate, RpcObserver } from '../../ports/rpc.js'
+import type { ClientConnection } from '../clients/client-connection.js'
 import type { CallMemory } from './call-memory.js'
 import type { ConnectionDrainer } from './connection-drainer.js'
 import type { DeadlineWheel } from './deadline-wheel.js'
@@ -27,5 +28,7 @@ export interface CallConnection {
   readonly uploads: UploadWindow
   readonly peerCertificate: PeerCertificate | undefined
   readonly socket: Duplex
+  /** Counts the calls. Undefined in a client thread, whose calls the main thread counts. */
+  readonly client: ClientConnection | undefined
   readonly drainer: ConnectionDrainer | undefined
 }

@@ -2,7 +2,6 @@ import { isBytes } from '../../base/any-realm.js'
 import type { Part } from '../../base/bytes/buffer-pool.js'
 import { isGoClient } from '../../base/net/go-client.js'
 import type { ChunkedResponse, PeerCertificate, RpcFailure, RpcMethod } from '../../ports/rpc.js'
-import { connectionOf } from '../clients/client-connection.js'
 import { ERROR, FRAME_BYTES_MAX } from '../http2/protocol.js'
 import type { Http2Stream, StreamConsumer } from '../http2/stream.js'
 import {
@@ -66,7 +65,7 @@ export class Http2Call extends ServerCall implements StreamConsumer {
     headers: RequestHeaders,
   ) {
     const nowMs = host.nowMs()
-    super(host, method, nowMs, nowMs + headers.timeoutMs, connectionOf(connection.socket))
+    super(host, method, nowMs, nowMs + headers.timeoutMs, connection.client)
     this.connection = connection
     this.headers = headers
     this.#stream = stream
