@@ -6,7 +6,7 @@ import { text } from 'node:stream/consumers'
 import { expect, onTestFinished, test } from 'vitest'
 import { METHODS } from '../../../../src/client/methods.js'
 import { ClientsRequest, ClientsResponse } from '../../../../src/wire/overviewpb.js'
-import { RangeRequest, WatchCreateRequest } from '../../../../src/wire/rpc.js'
+import { RangeRequest, RequestOp, WatchCreateRequest } from '../../../../src/wire/rpc.js'
 import { freePort } from '../../../interop/support/ports.js'
 import { startSecureCluster } from './secure-cluster.js'
 
@@ -57,7 +57,9 @@ test.each([0, 1])('all protocols count, with %i client threads', async (clientTh
   const exercise = async () => {
     const before = await listed()
     await grpc.call(METHODS.put, { key, value })
-    await grpc.call(METHODS.txn, { success: [{ requestRange: RangeRequest.create({ key }) }] })
+    await grpc.call(METHODS.txn, {
+      success: [RequestOp.create({ requestRange: RangeRequest.create({ key }) })],
+    })
     await byPassword.call(METHODS.range, { key })
     const body = JSON.stringify({ key: btoa('key') })
     const post = { method: 'POST', headers: headers('json', token) }
