@@ -1,5 +1,6 @@
 import type { Socket } from 'node:net'
 import type { FastifyInstance } from 'fastify'
+import { registerConsoleRoutes } from '../../api/console/console-routes.js'
 import type { OpsSource } from '../../api/ops/ops-routes.js'
 import type { AccessControl } from '../../net/http1/access-control.js'
 import { OpenResponses } from '../../net/http1/response/open-responses.js'
@@ -12,13 +13,16 @@ import { createHttpApp } from './http-app.js'
 export function startupProbeHandler(
   source: OpsSource,
   access: AccessControl,
+  hasConsole: boolean,
 ): (socket: Socket) => void {
   let app: Promise<FastifyInstance> | undefined
   return (socket) => {
     app ??= createHttpApp({
       source,
       openAnswers: new OpenResponses(),
-      addRoutes: () => undefined,
+      addRoutes: (instance) => {
+        if (hasConsole) registerConsoleRoutes(instance, source)
+      },
       admit: (request, response) => {
         // The next request may need the whole API.
         response.shouldKeepAlive = false

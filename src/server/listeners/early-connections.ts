@@ -2,9 +2,9 @@ import type { Socket } from 'node:net'
 import { closeAfter } from '../../platform/sockets/accepted-sockets.js'
 import { type FirstBytes, TLS_HANDSHAKE } from '../../platform/sockets/protocol-detection.js'
 
-const PROBE = /^GET \/(livez|readyz)[ /?]/
+const PROBE = /^GET \/(livez|readyz|console)[ /?]/
 /** Enough to match `PROBE`. */
-const PROBE_BYTES = 'GET /readyz '.length
+const PROBE_BYTES = 'GET /console/'.length
 /** A TLS record header ends with the length of the record (RFC 8446 5.1). */
 const RECORD_HEADER_BYTES = 5
 
@@ -37,7 +37,8 @@ const offersOnlyHttp2 = (hello: Buffer): boolean =>
 
 /**
  * The connections that arrive before a listener serves. They wait, as in etcd, so a gRPC client
- * uses its other endpoints meanwhile. Only `/livez` and `/readyz` get a response.
+ * uses its other endpoints meanwhile. Only `/livez`, `/readyz` and the console's page get a
+ * response.
  */
 export class EarlyConnections {
   readonly #firstBytes: FirstBytes

@@ -68,6 +68,7 @@ test.each(['plaintext', 'TLS'])('only probes are served early, in %s', async (ki
   expect(await received(send('GET /livez HTTP/1.1', []), 5)).toBe('probe')
   grpc.write(' later')
   expect(await received(send('GET /readyz?verbose HTTP/1.1', []), 5)).toBe('probe')
+  expect(await received(send('GET /console/ HTTP/1.1', []), 5)).toBe('probe')
   expect(isHandshakeDone).toBe(false)
   const echo = (socket: Socket, head: Uint8Array = new Uint8Array()): void => {
     socket.write(head)
