@@ -71,7 +71,7 @@ function textLines(session: Session, lastRevision: number) {
   const revisionWidth = Math.max('REVISION'.length, String(lastRevision).length)
   const timeWidth = '<'.length + timeText(Date.now()).length
   const row = (revision: string, time: string, puts: string, deletions: string, key: string) =>
-    `${revision.padStart(revisionWidth)}  ${time.padStart(timeWidth)}  ${puts.padStart(5)}  ` +
+    `${revision.padEnd(revisionWidth)}  ${time.padEnd(timeWidth)}  ${puts.padStart(5)}  ` +
     `${deletions.padStart(9)}  ${key}\n`
   let header = row('REVISION', 'TIME', 'PUTS', 'DELETIONS', 'KEY')
   return ({ revision, puts, deletions, sampleKey }: RevisionChange, bounds: TimeBounds): string => {

@@ -75,7 +75,7 @@ test('a deletion is found and undone, without the later write or the election ke
   await must('put', '/app/newer', 'x')
   await must('put', '/other', 'x')
   expect(await must('history', ...APP, '--min-keys', '2')).toMatch(
-    /^REVISION +TIME +PUTS +DELETIONS +KEY\n +7 +<\S+ +0 +5 +\/app\/\\x1b\[2J\n\nLargest deletion: 5 keys at revision 7. To undo it, restore with --rev 6.\n$/,
+    /^REVISION +TIME +PUTS +DELETIONS +KEY\n7 +<\S+ +0 +5 +\/app\/\\x1b\[2J\n\nLargest deletion: 5 keys at revision 7. To undo it, restore with --rev 6.\n$/,
   )
   const lines = (await must('history', '/app/config', '--rev', '4', '-w', 'json'))
     .trim()
@@ -119,7 +119,7 @@ test('a time selects a revision only if the range did not change around it', asy
   expect(await failure('restore', ...APP, '--time', '1h')).toContain('no revision is known')
   expect(await failure('restore', ...APP, '--time', '20m')).toContain('revision 4, 5, 6, 7 or 8')
   const history = await must('history', ...APP, '--since', '20m')
-  expect(history.match(/^ +\d+/gm)?.map(Number)).toEqual([5, 6, 7, 8])
+  expect(history.match(/^\d+/gm)?.map(Number)).toEqual([5, 6, 7, 8])
   expect(history).toContain(
     'decline: 3 keys from revision 6 to 8. To undo it, restore with --rev 5',
   )
