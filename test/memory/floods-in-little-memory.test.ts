@@ -9,6 +9,7 @@ import type { FastifyInstance } from 'fastify'
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test } from 'vitest'
 import { METHOD_OF_PATH } from '../../src/api/gateway/paths.js'
 import { memoryRejection } from '../../src/base/scheduling/memory-budget.js'
+import { PAUSED_INPUT_BYTES } from '../../src/net/http1/request/paused-input.js'
 import {
   type ClientHttpOptions,
   createClientHttp,
@@ -228,12 +229,13 @@ describeLimited(`floods in ${MEBIBYTES} MiB`, () => {
     await member.expectServing()
   })
 
-  test('pipelined requests wait without a reservation', async () => {
+  test('pipelined requests wait without being parsed', async () => {
     const watch = httpRequest('POST /v3/watch', '{"create_request":{"key":"YQ=="}}')
     const backlog = httpRequest('GET /metrics').repeat(1000)
     await Promise.all(times(100, () => current().send(watch + backlog)))
     await member.expectServing()
-    expect(await member.metric('reserved_bytes')).toMatchObject({ requests: 0 })
+    const { requests } = await member.metric('reserved_bytes')
+    expect(requests).toBeLessThanOrEqual(100 * PAUSED_INPUT_BYTES)
   })
 
   // The peak depends on the garbage of earlier requests. Every repetition must pass.

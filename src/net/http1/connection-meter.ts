@@ -2,6 +2,7 @@ import type { ServerResponse } from 'node:http'
 import type { Duplex } from 'node:stream'
 import { MemoryAccount } from '../../base/scheduling/memory-account.js'
 import { type MemoryBudget, memoryRejection } from '../../base/scheduling/memory-budget.js'
+import { chargePausedInput } from './request/paused-input.js'
 import { RequestMemory } from './request/request-memory.js'
 import { holdOutput } from './response/held-output.js'
 import { JSON_TYPE, sendResponse } from './response/send.js'
@@ -32,6 +33,7 @@ export class ConnectionMeter {
     this.#socket = socket
     this.#account = new MemoryAccount(budget, 'requests', HTTP_ALLOWANCE_BYTES)
     socket.once('close', () => this.#account.close())
+    chargePausedInput(budget, socket)
   }
 
   /** Charges a part of a header that Node's parser has buffered, or closes the connection. */

@@ -13,6 +13,7 @@ import type { Duplex } from 'node:stream'
 import type { HttpAccess } from '../../../base/net/http-access.js'
 import { MemoryBudget } from '../../../base/scheduling/memory-budget.js'
 import { SharedQuantum } from '../../../base/scheduling/shared-quantum.js'
+import { chargePausedInput } from '../request/paused-input.js'
 import { holdOutput } from '../response/held-output.js'
 import { OpenResponses, type RequestStage } from '../response/open-responses.js'
 import {
@@ -137,6 +138,7 @@ class FastPathConnection implements Reply, ChunkWriter {
     socket.on('drain', this.#onDrain)
     socket.on('end', this.#onEnd)
     socket.on('close', this.#onClose)
+    chargePausedInput(fastPath.budget, socket)
     fastPath.openAnswers.addConnection(this)
   }
 
@@ -343,7 +345,7 @@ class FastPathConnection implements Reply, ChunkWriter {
     this.#outgoing = ''
     this.#socket.write(text, this.#isAscii ? 'latin1' : 'utf8')
     this.#isAscii = true
-    if (text.length > OUTGOING_LENGTH_MAX) holdOutput(this.#fastPath.budget, this.#socket)
+    holdOutput(this.#fastPath.budget, this.#socket)
   }
 
   beginWatch(baseHeaders: HeaderList, indexes: IndexHeaders, listener: ChunkListener): ChunkWriter {

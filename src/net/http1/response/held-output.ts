@@ -2,7 +2,10 @@ import type { Writable } from 'node:stream'
 import type { MemoryBudget } from '../../../base/scheduling/memory-budget.js'
 
 /** Less buffered output counts as part of the connection. */
-const UNCOUNTED_BYTES = 64 * 1024
+const UNCOUNTED_BYTES = 8 * 1024
+/** Less output closes its connection only if it stalls, because TLS buffers every write. */
+const TOLERATED_BYTES = 64 * 1024
+const NO_BYTES = new Uint8Array(0)
 /** How long a client may leave output unread while the budget for output is exhausted. */
 const STALL_MS_WHEN_EXHAUSTED = 3000
 
@@ -27,8 +30,8 @@ export function closeIfStalled(budget: MemoryBudget, out: Writable): () => void 
  */
 export function holdOutput(budget: MemoryBudget, out: Writable): void {
   const bytes = out.writableLength
-  if (bytes <= UNCOUNTED_BYTES || out.destroyed || !out.writableNeedDrain) return
-  closeIfExhausted(budget, out)
+  if (bytes <= UNCOUNTED_BYTES || out.destroyed || out.writableEnded) return
+  if (bytes > TOLERATED_BYTES) closeIfExhausted(budget, out)
   if (out.destroyed) return
   const earlier = held.get(out)
   const reservation = earlier ?? { bytes: 0 }
@@ -39,6 +42,7 @@ export function holdOutput(budget: MemoryBudget, out: Writable): void {
   held.set(out, reservation)
   const stopChecks = closeIfStalled(budget, out)
   const release = (): void => {
+    if (held.get(out) !== reservation) return
     stopChecks()
     out.off('drain', release).off('close', release)
     held.delete(out)
@@ -46,4 +50,10 @@ export function holdOutput(budget: MemoryBudget, out: Writable): void {
   }
   // It must run before the listeners that write more.
   out.prependListener('drain', release).on('close', release)
+  if (out.writableNeedDrain) return
+  // Output below the stream's high-water mark causes no `drain`.
+  out.write(NO_BYTES, () => {
+    release()
+    holdOutput(budget, out)
+  })
 }

@@ -51,6 +51,17 @@ const unfinishedBodies = (line: string, type = FORM): ExhaustingRow => ({
   },
 })
 
+/** Requests that wait for the response to a watch. */
+const pipelined = (where: string, first: string): ExhaustingRow => ({
+  name: `pipelined requests ${where}`,
+  use: 'requests',
+  error: 'none',
+  step: (client) => {
+    const bytes = first + header('GET /v2/keys/never?wait=true').repeat(3000)
+    return Promise.all(times(20, () => client.send(bytes)))
+  },
+})
+
 /** Calls that wait for the lock or the leadership that `LEASE` holds. */
 const waiters = (path: string): ExhaustingRow => ({
   name: `waiters of ${path}`,
@@ -162,6 +173,8 @@ export const EXHAUSTING_ROWS: readonly ExhaustingRow[] = [
       return Promise.all(times(30, () => client.send(start)))
     },
   },
+  pipelined('on the HTTP fast path', ''),
+  pipelined("on Node's HTTP server", header('GET /version')),
   {
     name: 'unfinished HTTP headers',
     use: 'requests',
