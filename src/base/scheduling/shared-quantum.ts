@@ -7,6 +7,9 @@ const CARRIED_MS_MAX = 1
 /** The input that may wait: a share of the memory budget, up to a maximum. */
 const WAITING_SHARE = 1 / 16
 const WAITING_BYTES_MAX = 32 * 1024 * 1024
+/** Connections that outlast a quantum of their own may add input up to this share, or minimum. */
+const FULL_SHARE = 1 / 8
+const FULL_BYTES_MIN = 16 * 1024 * 1024
 
 type Waiter = Readonly<{ resume: () => void; bytes: number }>
 
@@ -20,6 +23,7 @@ export class SharedQuantum {
   readonly #waiting = new FifoQueue<Waiter>(({ bytes }) => bytes)
   readonly #soon: (task: () => void) => unknown
   readonly #waitingBytesMax: number
+  readonly #fullBytes: number
   #spentMs = 0
   #isScheduled = false
 
@@ -27,6 +31,12 @@ export class SharedQuantum {
   constructor(soon: (task: () => void) => unknown, budgetBytes = Number.POSITIVE_INFINITY) {
     this.#soon = soon
     this.#waitingBytesMax = Math.min(budgetBytes * WAITING_SHARE, WAITING_BYTES_MAX)
+    this.#fullBytes = Math.max(budgetBytes * FULL_SHARE, FULL_BYTES_MIN)
+  }
+
+  /** Whether no more input may wait. A connection that has some left must then be closed. */
+  get isFull(): boolean {
+    return this.#waiting.bytes > this.#fullBytes
   }
 
   /**

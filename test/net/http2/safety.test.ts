@@ -3,7 +3,9 @@
  * and other clients are unaffected.
  */
 import type { Socket } from 'node:net'
-import { afterEach, describe, expect, test } from 'vitest'
+import { afterEach, describe, expect, onTestFinished, test, vi } from 'vitest'
+import { memoryRejection } from '../../../src/base/scheduling/memory-budget.js'
+import { SharedQuantum } from '../../../src/base/scheduling/shared-quantum.js'
 import type { Http2Limits } from '../../../src/net/http2/limits.js'
 import { type HelloServer, startHelloServer } from './hello-server.js'
 import {
@@ -84,6 +86,22 @@ test('slow requests of many connections share the time of an event-loop iteratio
   // One that is new, and one that has waited.
   expect(mostPerIteration).toBeLessThanOrEqual(2)
   for (const client of clients) client.close()
+})
+
+test('once too much input waits, only a connection with a large backlog is closed', async () => {
+  const isFull = vi.spyOn(SharedQuantum.prototype, 'isFull', 'get').mockReturnValue(true)
+  onTestFinished(() => isFull.mockRestore())
+  // Each request takes 15 ms.
+  server = await startHelloServer({}, () => 15 * (server?.state.requests.length ?? 0))
+  const [modest, greedy] = [RawClient.open(server.port), RawClient.open(server.port)]
+  const request = (at: number) =>
+    Buffer.concat([headers(2 * at + 1, OPEN), data(2 * at + 1, 1, FLAG.END_STREAM)])
+  modest.send(repeat(8, request))
+  greedy.send(repeat(500, request))
+  const text = memoryRejection('requests')
+  expect(await greedy.goAway()).toEqual({ code: ERROR.ENHANCE_YOUR_CALM, text })
+  expect(await modest.streamEnd(15)).toBe('end')
+  for (const client of [modest, greedy]) client.close()
 })
 
 describe('floods', () => {

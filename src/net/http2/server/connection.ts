@@ -2,6 +2,7 @@ import type { Duplex } from 'node:stream'
 import { InvariantViolation } from '../../../base/invariant.js'
 import { joinHostPort } from '../../../base/net/host-port.js'
 import { unmapIpv4 } from '../../../base/net/unmap-ipv4.js'
+import { memoryRejection } from '../../../base/scheduling/memory-budget.js'
 import type { SharedQuantum } from '../../../base/scheduling/shared-quantum.js'
 import { readIntoSharedBuffer } from '../../../runtime/shared-read-buffer.js'
 import type { FlushQueue } from '../framing/flush-queue.js'
@@ -69,6 +70,8 @@ const KEEPALIVE_PING = new Uint8Array(8)
 const DRAIN_PING_TIMEOUT_MS = 5_000
 /** How long a closing connection lingers, so that the client can read the GOAWAY frame. */
 const LINGER_MS = 1_000
+/** This much waiting input is covered by the connection's own reservation. */
+const TOLERATED_INPUT_BYTES = 4096
 /**
  * Socket buffers and tunnels can hold megabytes of a response that has been sent. It counts as in
  * transit for as long as a link of this rate needs, up to a maximum.
@@ -401,8 +404,11 @@ export class Http2Connection<Parsed> implements FrameSink, SenderOwner, StreamHo
     }
     if (sender.hasOutput) sender.flush()
     quantum.spend(nowMs() - startedMs)
-    if (this.#reader.hasYielded) this.#readQuantum.exhaust(this.#reader.postponedBytes)
-    else this.#readQuantum.onRead(chunk?.length ?? 0)
+    const { hasYielded, postponedBytes } = this.#reader
+    if (!hasYielded) this.#readQuantum.onRead(chunk?.length ?? 0)
+    else if (quantum.isFull && postponedBytes > TOLERATED_INPUT_BYTES)
+      this.close(ERROR.ENHANCE_YOUR_CALM, memoryRejection('requests'))
+    else this.#readQuantum.exhaust(postponedBytes)
     if (this.#sharedBuffer !== 'wanted' || this.#socket.readableLength > 0) return
     this.#sharedBuffer = 'tried'
     readIntoSharedBuffer(this.#socket, (bytes) => this.#onChunk(bytes, true))

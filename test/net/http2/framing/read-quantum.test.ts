@@ -33,7 +33,9 @@ test('once too much input waits, connections no longer wait for the shared time'
   shared.wait(() => undefined, 1000)
   expect(shared.leftMs).toBe(0)
   shared.wait(() => undefined, 1)
-  expect(shared.leftMs).toBe(QUANTUM_MS)
+  expect([shared.leftMs, shared.isFull]).toEqual([QUANTUM_MS, false])
+  shared.wait(() => undefined, 16 * 1024 ** 2)
+  expect(shared.isFull).toBe(true)
 })
 
 test('a connection that is held again at once is polled before it pauses', async () => {
