@@ -32,15 +32,22 @@ const PROPOSALS_SHARE_MIN = 1 / 256
 const LONG_LIVED: ReadonlySet<MemoryUse> = new Set(['connections', 'streams', 'watches', 'waiters'])
 const LONG_LIVED_SHARE_MAX = 1 / 8
 
+/**
+ * The budget is about twice the headroom. Once only the headroom is left, the reservations may
+ * therefore grow by this fraction of the budget, or by this minimum.
+ */
+const SHORTAGE_SHARE = 1 / 4
+const SHORTAGE_BYTES_MIN = 32 * 1024 ** 2
+
 // Each thread has a row of counters: the bytes of each use, its rejections, and all bytes.
 const OUTPUT = MEMORY_USES.indexOf('output')
 const PROPOSALS = MEMORY_USES.indexOf('proposals')
 const READS = MEMORY_USES.indexOf('reads')
 const REJECTIONS = MEMORY_USES.length
 const TOTAL = 2 * MEMORY_USES.length
-/** Used in the first row only. */
-const SHORT_OF_MEMORY = TOTAL + 1
-const ROW_LENGTH = SHORT_OF_MEMORY + 1
+/** The budget during a shortage of memory, and otherwise 0. Used in the first row only. */
+const SHORTAGE_BUDGET = TOTAL + 1
+const ROW_LENGTH = SHORTAGE_BUDGET + 1
 
 /** The uses of every request come first: comparing with a constant is faster than a lookup. */
 function columnOf(use: MemoryUse): number {
@@ -103,7 +110,8 @@ export class MemoryBudget {
   fits(use: MemoryUse, bytes: number): boolean {
     const usedBytes = this.bytesOf(use) + bytes
     if (use === 'proposals' && usedBytes <= this.bytesMax * PROPOSALS_SHARE_MIN) return true
-    if (usedBytes > FREE_BYTES_MULTIPLE * (this.bytesMax - this.#sum(TOTAL) - bytes)) return false
+    const bytesMax = this.#counters[SHORTAGE_BUDGET] || this.bytesMax
+    if (usedBytes > FREE_BYTES_MULTIPLE * (bytesMax - this.#sum(TOTAL) - bytes)) return false
     if (!this.isShortOfMemory || !LONG_LIVED.has(use)) return true
     return usedBytes <= this.bytesMax * LONG_LIVED_SHARE_MAX
   }
@@ -148,11 +156,14 @@ export class MemoryBudget {
 
   /** Whether the process as a whole is short of memory, and rejects writes that add data. */
   get isShortOfMemory(): boolean {
-    return this.#counters[SHORT_OF_MEMORY] !== 0
+    return this.#counters[SHORTAGE_BUDGET] !== 0
   }
 
   setShortOfMemory(isShortOfMemory: boolean): void {
-    this.#counters[SHORT_OF_MEMORY] = isShortOfMemory ? 1 : 0
+    if (isShortOfMemory === this.isShortOfMemory) return
+    const growthBytes = Math.max(SHORTAGE_BYTES_MIN, this.bytesMax * SHORTAGE_SHARE)
+    const bytesMax = Math.min(this.bytesMax, this.#sum(TOTAL) + growthBytes)
+    this.#counters[SHORTAGE_BUDGET] = isShortOfMemory ? bytesMax : 0
   }
 
   /** Moves the counters to shared memory, for up to `count` further threads. Call it once. */

@@ -95,3 +95,14 @@ test('a few proposals fit even if unread output exceeds the budget', () => {
   budget.reserve('output', 300_000)
   expect([exhaust(budget, 'proposals'), exhaust(budget, 'watches')]).toEqual([1000, 0])
 })
+
+test('during a shortage of memory, the reservations grow by at most a quarter of the budget', () => {
+  const MEBIBYTE = 1024 ** 2
+  const budget = new MemoryBudget(1200 * MEBIBYTE)
+  budget.reserve('watches', 500 * MEBIBYTE)
+  const fitting = () => [200, 201].map((mebibytes) => budget.fits('output', mebibytes * MEBIBYTE))
+  budget.setShortOfMemory(true)
+  expect(fitting()).toEqual([true, false])
+  budget.setShortOfMemory(false)
+  expect(fitting()).toEqual([true, true])
+})

@@ -1,9 +1,9 @@
 import { POOLED_CHUNKS_MAX } from '../../../base/bytes/buffer-pool.js'
 import { threshold } from '../../../base/fault-injection/buggify.js'
 import { MemoryBudget } from '../../../base/scheduling/memory-budget.js'
-import { Semaphore } from '../../../base/scheduling/semaphore.js'
 import { eventLoopScheduler } from '../../../platform/system.js'
 import type { Scheduler } from '../../../ports/clock.js'
+import { ChunkSlots } from './chunk-slots.js'
 import { ResponseScheduler } from './response-scheduler.js'
 import { SendSlots } from './send-slots.js'
 
@@ -41,9 +41,9 @@ export class ResponseMemoryBudget {
   readonly scheduler: ResponseScheduler
   /**
    * Bound the chunks that have been read from the MVCC store and not yet passed on. A slot covers
-   * one read, and is never held while waiting for a client, so waiting for one cannot fail.
+   * one read, and is released within a bounded time, so waiting for one cannot fail.
    */
-  readonly chunkSlots: Semaphore
+  readonly chunkSlots: ChunkSlots
   /**
    * Bound the send queues that slow clients fill. A chunked message or a RangeStream holds one from
    * its first chunk to its end. Waiting responses fail if no holder makes progress.
@@ -70,7 +70,7 @@ export class ResponseMemoryBudget {
     this.#memory = memory
     const slots = Math.floor(bytesMax / BYTES_PER_CHUNK_SLOT)
     const chunkCount = Math.min(CHUNK_SLOTS_MAX, Math.max(CHUNK_SLOTS_MIN, slots))
-    this.chunkSlots = new Semaphore(threshold('range/chunk-slots', chunkCount))
+    this.chunkSlots = new ChunkSlots(threshold('range/chunk-slots', chunkCount), memory, loop)
     const sendCount = Math.max(SEND_SLOTS_MIN, Math.floor(memory.bytesMax / BYTES_PER_SEND_SLOT))
     const onRejected = (): void => memory.recordRejection('output')
     this.sendSlots = new SendSlots(threshold('range/send-slots', sendCount), onRejected, loop)
