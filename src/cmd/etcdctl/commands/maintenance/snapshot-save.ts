@@ -1,3 +1,4 @@
+import { writeFileSync } from 'node:fs'
 import type { FileHandle } from 'node:fs/promises'
 import { humanSize } from '../../../../base/format/human-size.js'
 import { badArguments, CommandFailure, EXIT, goFailure } from '../../../../cli/command-failure.js'
@@ -105,10 +106,13 @@ async function download(
     let bytes = 0
     let from = ''
     for await (const { blob, remainingBytes, version } of responses) {
-      // Unlike `write`, `writeFile` does not return after a partial write on a full disk.
-      await handle.writeFile(blob).catch((error: unknown) => {
+      try {
+        // Unlike `write`, `writeFile` does not return after a partial write on a full disk. A
+        // chunk is small, so handing it to the thread pool would take longer than the write.
+        writeFileSync(handle.fd, blob)
+      } catch (error) {
         throw failed(goFailure('write', file, error).message, error)
-      })
+      }
       bytes += blob.length
       from = version
       progress.show(bytes, bytes + remainingBytes)
