@@ -51,12 +51,11 @@ export class ProcessConsole implements Console {
   }
 
   async readAll(): Promise<string> {
-    while (await this.#readMore()) {
-      // Reads until the input ends.
-    }
-    const all = textFromBytes(this.#read)
+    const chunks = [this.#read]
+    for (let chunk = await this.#nextChunk(); chunk !== undefined; chunk = await this.#nextChunk())
+      chunks.push(chunk)
     this.#read = new Uint8Array(0)
-    return all
+    return textFromBytes(Buffer.concat(chunks))
   }
 
   async readLine(): Promise<string | undefined> {
@@ -68,16 +67,16 @@ export class ProcessConsole implements Console {
         return line
       }
       from = this.#read.length
-      if (!(await this.#readMore())) return undefined
+      const chunk = await this.#nextChunk()
+      if (chunk === undefined) return undefined
+      this.#read = Buffer.concat([this.#read, chunk])
     }
   }
 
-  /** Reads the next chunk. Returns false at end of input. */
-  async #readMore(): Promise<boolean> {
+  /** Undefined at end of input. */
+  async #nextChunk(): Promise<Uint8Array | undefined> {
     this.#input ??= process.stdin[Symbol.asyncIterator]() as AsyncIterator<Uint8Array>
     const { done, value } = await this.#input.next()
-    if (done === true) return false
-    this.#read = Buffer.concat([this.#read, value])
-    return true
+    return done === true ? undefined : value
   }
 }
