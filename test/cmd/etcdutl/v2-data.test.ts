@@ -181,6 +181,24 @@ test('a rescue takes the v2 keys from a snapshot that is newer than the director
   expect(await keysIn('rescued')).toEqual(ALL)
 })
 
+test.each([
+  0, 20,
+])('a rescue keeps the v2 writes since a restore; %d more entries', async (count) => {
+  // The restored member has its old id, and its Raft log starts again.
+  const [name, file] = [`rewritten-${count}`, at(`rewritten-${count}.db`)]
+  await using(`${name}-old`, async (etcd) => {
+    for (let round = 0; round < 10; round++) await putKey(etcd, 'early', 'old')
+    await save(etcd, `${name}.db`)
+  })
+  await restore(file, name)
+  await using(name, async (etcd) => {
+    await putKey(etcd, 'early', KEYS.early)
+    for (let round = 0; round < count; round++) await etcd.client().put('v3', 'value')
+  })
+  await etcdutl('rescue', at(name), file, '--data-dir', at(`${name}-rescued`))
+  expect(await keysIn(`${name}-rescued`)).toEqual(['early'])
+})
+
 describe('a snapshot as member/snap/db', () => {
   test.each([false, true])('replaces an older v2 store; forced: %s', async (forceNewCluster) => {
     const name = `as-db-${forceNewCluster}`

@@ -1,3 +1,4 @@
+import { V2Store } from '../../../core/v2store/store.js'
 import { confStateOf } from '../../../member/compose/backend-position.js'
 import type { Entry, Snapshot } from '../../../wire/raftpb.js'
 import type { BackendCopy } from './backend-copy.js'
@@ -9,19 +10,33 @@ export interface IndexRange {
   readonly to: number
 }
 
+function v2IndexOf({ data }: Snapshot): number {
+  const store = new V2Store()
+  store.recover(data, 'cluster')
+  return store.index
+}
+
+/**
+ * A saved snapshot counts only if it is newer than the snapshot files and the entries after them.
+ * Its Raft index alone does not show that, because a restored cluster counts from 1 again.
+ */
 function newestSnapshot(
   survivors: readonly Survivor[],
   backups: readonly BackendCopy[],
+  log: Pick<MergedLog, 'reachFrom'>,
 ): Snapshot | undefined {
   const [file] = survivors
     .flatMap(({ snapshot }) => snapshot ?? [])
     .sort((a, b) => b.metadata.index - a.metadata.index)
+  const reach = log.reachFrom(file?.metadata.index ?? 0)
   const [saved] = [...survivors.flatMap(({ backends }) => backends), ...backups]
-    .filter(({ position, v2State }) => v2State && position.index > (file?.metadata.index ?? 0))
+    .filter(({ position, v2State }) => v2State && position.index > reach)
     .sort((a, b) => b.position.index - a.position.index)
   if (saved?.v2State === undefined) return file
   const { index, term, membership } = saved.position
-  return { data: saved.v2State(), metadata: { index, term, confState: confStateOf(membership) } }
+  const metadata = { index, term, confState: confStateOf(membership) }
+  const snapshot = { data: saved.v2State(), metadata }
+  return file !== undefined && v2IndexOf(snapshot) < v2IndexOf(file) ? file : snapshot
 }
 
 /** The Raft log of the newest survivor, with its gaps filled from the others where that is safe. */
@@ -55,7 +70,7 @@ export class MergedLog {
     this.isEndKnown =
       current !== undefined &&
       (complete.length === survivors.length || coverageOf(current, complete).isQuorum)
-    this.snapshot = newestSnapshot(survivors, backups)
+    this.snapshot = newestSnapshot(survivors, backups, this)
   }
 
   /** The entries that are missing after `index`. Cost: O(entries). */
