@@ -303,6 +303,14 @@ describe('the guest role', () => {
     expect((await ask('GET', '/v2/keys/a')).body).toContain('"cause":"Insufficient credentials"')
   })
 
+  test('needs a wildcard for a recursive request, like a user', async () => {
+    await enable()
+    await change('grant', { read: ['/a', '/b*'], write: ['/a'] })
+    for (const method of ['GET', 'DELETE'] as const)
+      expect((await ask(method, '/v2/keys/a?recursive=true')).status).toBe(401)
+    expect((await ask('GET', '/v2/keys/b?recursive=true')).status).toBe(404)
+  })
+
   test('can lose a permission that it lacks, unlike other roles', async () => {
     await enable()
     const all = { read: ['/*'], write: ['/*'] }
