@@ -58,6 +58,8 @@ export class ClientConnection {
   /** HTTP traffic that waits for its user to be identified. */
   #pendingCalls = 0
   #pendingWrites = 0
+  /** Whether its HTTP requests have had more than one user. */
+  #isShared = false
   #isClosed = false
 
   constructor(owner: ConnectionOwner, origin: ConnectionOrigin, nowMs: number) {
@@ -112,8 +114,15 @@ export class ClientConnection {
     const previous = this.#current
     const record = this.recordOf(user)
     if (this.#sockets === undefined) return record
-    if (previous !== undefined && previous !== record) this.#settleResponses(previous)
-    this.#settleRequests(record)
+    if (previous !== undefined && previous !== record) {
+      this.#settleResponses(previous)
+      // The one request at the first change of user cannot be told from the earlier ones.
+      if (!this.#isShared) this.#settleRequests(previous)
+      this.#isShared = true
+    }
+    this.#settleCalls(record)
+    // Reading a socket's counter is slow, so a single user's bytes wait for `settle`.
+    if (this.#isShared) this.#settleRequests(record)
     return record
   }
 
@@ -168,6 +177,7 @@ export class ClientConnection {
   }
 
   #settle(record: ClientRecord): void {
+    this.#settleCalls(record)
     this.#settleRequests(record)
     this.#settleResponses(record)
   }
@@ -180,7 +190,6 @@ export class ClientConnection {
   }
 
   #settleRequests(record: ClientRecord): void {
-    this.#settleCalls(record)
     for (const [{ bytesRead }, counted] of this.#sockets ?? []) {
       record.writtenBytes += bytesRead - counted.read
       counted.read = bytesRead

@@ -74,9 +74,18 @@ export class ClientTable implements ConnectionOwner {
     const omitted = all.splice(Math.min(limit || LISTED_CLIENTS_MAX, LISTED_CLIENTS_MAX))
     const clients = all.map(({ record, traffic, goneMs }): Client => {
       const presence = presences.get(record)
+      // Spreading these objects would take several times as long as all the rest.
+      const { host, user, library, certificate } = record.identity
+      const { calls, writes, readBytes, writtenBytes } = traffic
       return {
-        ...record.identity,
-        ...traffic,
+        host,
+        user,
+        library,
+        certificate,
+        calls,
+        writes,
+        readBytes,
+        writtenBytes,
         address: presence?.busiest.address ?? record.lastAddress,
         connections: presence?.count ?? 0,
         ageMs: Math.floor(nowMs - (presence?.oldest.openedMs ?? nowMs)),
