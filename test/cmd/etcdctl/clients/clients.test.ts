@@ -44,7 +44,7 @@ test('the client that overloads another member comes first, and a stopped member
 
   await members[2]?.stop()
   const partial = await etcdctl(root, 'clients', '--command-timeout', '2s')
-  expect(partial).toMatchObject({ code: 1, stderr: expect.stringContaining('clients of m3') })
+  expect(partial).toMatchObject({ code: 1, stderr: 'Error: the list may lack clients of m3\n' })
   expect(partial.stdout).toContain(`m3 is not listed: no response from ${urls[2]}`)
 })
 

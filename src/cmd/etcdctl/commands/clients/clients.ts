@@ -35,12 +35,12 @@ export async function runClients(session: Session): Promise<void> {
   const isShown = ({ goneMs, certificate }: Client): boolean =>
     goneMs <= sinceMs && (issuers?.some((key) => certificate?.issuerKeys.includes(key)) ?? true)
 
-  // A serializable list needs no quorum.
-  const { members } = await session.call(METHODS.memberList, { linearizable: false })
   const client = session.connectTo(await session.settings(), { isQuiet: true })
   const options = { limit: 0, timeoutMs: flags.number('command-timeout') }
-  const { lists, unlisted } = await new ClientLister(session, client, options)
-    .list(members)
+  // A serializable member list needs no quorum.
+  const { lists, unlisted } = await client
+    .call(METHODS.memberList, { linearizable: false }, { timeoutMs: options.timeoutMs })
+    .then(({ members }) => new ClientLister(session, client, options).list(members))
     .catch((error: unknown) => {
       throw session.failureOf(error)
     })
@@ -53,6 +53,8 @@ export async function runClients(session: Session): Promise<void> {
   const report = { groups, lists, unlisted, isComplete: incomplete.length === 0 }
   session.print(clientsReport(report))
   if (session.format === 'table') session.console.out(coverageText(report))
-  if (incomplete.length > 0)
-    throw new CommandFailure(visibleText(`the list may lack clients of ${listed(incomplete)}`))
+  if (report.isComplete) return
+  // A failure with a message would get a hint about the endpoint of a member that is down.
+  session.console.err(`Error: the list may lack clients of ${visibleText(listed(incomplete))}\n`)
+  throw new CommandFailure('')
 }
