@@ -6,7 +6,9 @@ import type { MemoryCallOptions } from '../../net/grpc/memory-call.js'
 import { type Body, collectBody } from '../../net/http1/request/read-body.js'
 import type { RequestMemory } from '../../net/http1/request/request-memory.js'
 import type { RequestStage } from '../../net/http1/response/open-responses.js'
+import { HTTP_IDLE_MS } from '../../net/http1/serial-server.js'
 import type { ServerWebSocket } from '../../net/http1/web-socket.js'
+import { setTimeout } from '../../platform/timers.js'
 import type { RpcFailure, RpcMethod } from '../../ports/rpc.js'
 import { callOptionsOf } from './call-options.js'
 import type { JsonDestination } from './chunked-response.js'
@@ -58,10 +60,15 @@ export class WebSocketExchange implements Exchange {
       if (method?.kind !== 'bidi-stream') this.#endInput()
       else if (!canTakeMore) webSocket.pause()
     })
-    this.onClose(() => this.#endInput())
+    // Like an HTTP connection, a WebSocket must send its first request in time.
+    const timer = setTimeout(() => this.#output.hasBegun || this.closeIfSilent(), HTTP_IDLE_MS)
+    this.onClose(() => {
+      clearTimeout(timer)
+      this.#endInput()
+    })
   }
 
-  /** Whether a graceful shutdown waits for the call. A WebSocket can stay silent forever. */
+  /** Whether a graceful shutdown waits for the call. It never waits for a request. */
   get stage(): RequestStage {
     const isBounded = this.#isInputComplete && this.#options.method?.isUnbounded !== true
     return isBounded && !this.isClosed ? 'responding' : 'unbounded'

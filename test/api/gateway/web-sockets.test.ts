@@ -12,6 +12,7 @@ import { serveWebSocket } from '../../../src/api/gateway/web-sockets.js'
 import { MemoryAccount } from '../../../src/base/scheduling/memory-account.js'
 import { MemoryBudget } from '../../../src/base/scheduling/memory-budget.js'
 import { RequestMemory } from '../../../src/net/http1/request/request-memory.js'
+import { HTTP_IDLE_MS } from '../../../src/net/http1/serial-server.js'
 import { OPCODE, WebSocketClient } from '../../interop/support/clients/web-socket.js'
 import { until } from '../../support/until.js'
 
@@ -207,6 +208,19 @@ test('a shutdown waits for a unary call only once it has its request', async () 
   expect(body).toEqual({ kind: 'body', bytes: Buffer.from('first\n') })
   exchange.closeIfSilent()
   expect(exchange.stage).toBe('responding')
+})
+
+test.each([
+  ['closed without a request', false],
+  ['kept open after a response', true],
+])('an idle WebSocket is %s', async (_what, hasResponse) => {
+  vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] })
+  onTestFinished(() => void vi.useRealTimers())
+  new WebSocket(url).on('error', () => undefined)
+  const exchange = await call
+  if (hasResponse) exchange.openLines().writeLine('created')
+  vi.advanceTimersByTime(HTTP_IDLE_MS)
+  expect(exchange.isClosed).toBe(!hasResponse)
 })
 
 test('a client that leaves without a request starts no call', async () => {
