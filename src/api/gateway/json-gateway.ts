@@ -12,7 +12,7 @@ import type { PostRoutes } from '../../net/http1/fast-path/routes.js'
 import { markUnbounded } from '../../net/http1/response/open-responses.js'
 import type { Reply } from '../../net/http1/response/reply.js'
 import { type HeaderList, JSON_TYPE, sendResponse } from '../../net/http1/response/send.js'
-import type { ChunkedResponse, PeerCertificate, RpcFailure, RpcMethod } from '../../ports/rpc.js'
+import type { ChunkedResponse, RpcFailure, RpcMethod } from '../../ports/rpc.js'
 import { fastPathOptionsOf } from './call-options.js'
 import { acquireSlot } from './call-slots.js'
 import { sendChunkedJson, sendJson } from './chunked-response.js'
@@ -25,7 +25,6 @@ import { messageText } from './json-response.js'
 import { OpenCalls } from './open-calls.js'
 import { openApiDocument } from './openapi.js'
 import { METHOD_OF_PATH } from './paths.js'
-import { type CertificateNames, rootCertificateOf } from './root-certificate.js'
 import { serveStream } from './streams.js'
 import type { WebSocketExchange } from './web-socket-exchange.js'
 
@@ -39,8 +38,6 @@ export interface GatewayOptions {
   readonly callsMax?: number
   /** Default: unlimited. */
   readonly budget?: MemoryBudget
-  /** Only with --client-cert-auth. */
-  readonly certificateNames?: CertificateNames | undefined
   readonly onError: (error: unknown) => void
 }
 
@@ -118,13 +115,12 @@ export class Gateway {
       sendFailure(response, headers, { status: STATUS.UNIMPLEMENTED, message })
     } else if (route === undefined) sendFailure(response, headers, missingRoute(path))
     else {
-      const { method, called } = route
+      const { method } = route
       if (method.isUnbounded === true || method.kind === 'bidi-stream')
         markUnbounded(response, () => isUnbounded(method, request))
       const exchange = new HttpExchange(call)
-      const { certificateNames } = this.#options
       if (method.kind !== 'unary') this.#stream(route, exchange)
-      else this.#unary(route, exchange, rootCertificateOf(request, called.path, certificateNames))
+      else this.#unary(route, exchange)
     }
   }
 
@@ -141,7 +137,7 @@ export class Gateway {
     else {
       // A shutdown closes a WebSocket that has not sent its request.
       this.#openCalls.begin(exchange).onabort = () => exchange.closeIfSilent()
-      this.#unary(route, exchange, undefined)
+      this.#unary(route, exchange)
     }
   }
 
@@ -212,11 +208,7 @@ export class Gateway {
     })
   }
 
-  #unary(
-    { method, called }: Route,
-    exchange: Exchange,
-    peerCertificate: PeerCertificate | undefined,
-  ): void {
+  #unary({ method, called }: Route, exchange: Exchange): void {
     const { receiveBytesMax } = this.#options
     const { bodyBytesMax } = this
     exchange.readBody(bodyBytesMax, (body) => {
@@ -225,7 +217,7 @@ export class Gateway {
           const message = `the request's body is larger than ${bodyBytesMax} bytes`
           throw new RpcError({ status: STATUS.RESOURCE_EXHAUSTED, message })
         }
-        const given = { ...exchange.callOptions(), peerCertificate }
+        const given = exchange.callOptions()
         const encoded = encodeRequestShared(method.request, body.bytes.toString('latin1')).slice()
         checkSize(encoded, receiveBytesMax)
         const signal = this.#openCalls.begin(exchange)

@@ -75,16 +75,10 @@ test('a client that used the old CA once is found, although the new CA has the s
   )
 })
 
-test("the gateway accepts root's certificate only for a direct request to the overview", async () => {
-  const { ca, root, send } = await startSecureCluster(plain)
-  const statusOf = async (path: string, headers = {}, identity = root) =>
-    (await send(identity, `/v3/${path}`, { method: 'POST', headers }, '{}')).resume().statusCode
-  for (const part of ['slow-requests', 'clients', 'settings', 'history'])
-    expect(await statusOf(`overview/${part}`)).toBe(200)
-  expect([
-    await statusOf('auth/user/list'),
-    await statusOf('overview/clients', { 'x-forwarded-for': '10.0.0.1' }),
-    await statusOf('overview/clients', { 'sec-fetch-site': 'same-origin' }),
-    await statusOf('overview/clients', {}, await issue('admin', {}, ca)),
-  ]).toEqual([400, 400, 400, 400])
+test("root's certificate lists nothing through the gateway, because a proxy may have it", async () => {
+  const { root, send } = await startSecureCluster(plain)
+  for (const part of ['slow-requests', 'clients', 'settings']) {
+    const response = await send(root, `/v3/overview/${part}`, { method: 'POST' }, '{}')
+    expect(response.resume().statusCode).toBe(400)
+  }
 })
