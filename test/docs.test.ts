@@ -23,6 +23,8 @@ const documents = [
 
 /** Flags of other programs that the documents mention. */
 const OF_OTHER_PROGRAMS = new Set([
+  'exclude',
+  'ignore-failed-read',
   'go_out',
   'go-grpc_out',
   'enable-source-maps',
