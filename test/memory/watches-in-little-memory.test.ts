@@ -180,24 +180,8 @@ async function check(combination: Combination): Promise<void> {
   if (combination.start !== 'current') await change()
   const problems = new Set<string>()
   const read = route === 'gateway' ? readOverGateway : readOverGrpc
-  // The proxy closes a stream that is 64 MiB behind. Unless all its watches share their events,
-  // that depends on the reader's speed. The unfinished watches then resume on separate streams.
-  // A watch of a past revision shares nothing with those that have already received that revision.
-  const mayOverflow = route === 'proxy' && (isConverted || combination.start !== 'current')
-  const resumed = watchesOf({ ...combination, start: 'one revision' }, { kvs, count, deletedAt })
   const open = (some: readonly ExpectedWatch[]): void => {
-    const close = read(url, some, (problem) => {
-      if (!mayOverflow || some.length === 1 || problem !== 'the client does not read') {
-        problems.add(problem)
-        return
-      }
-      for (const [at, watch] of resumed.entries()) {
-        if (watches[at]?.missing.length === 0) continue
-        watches[at] = watch
-        open([watch])
-      }
-    })
-    ends.push(close)
+    ends.push(read(url, some, (problem) => problems.add(problem)))
   }
   if (combination.streams === 'one stream') open([...watches])
   else for (const watch of watches) open([watch])
