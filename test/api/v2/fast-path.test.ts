@@ -184,11 +184,24 @@ describe('the fast path', () => {
     let nowMs = performance.now()
     const clock = vi.spyOn(performance, 'now').mockImplementation(() => (nowMs += 4))
     onTestFinished(() => clock.mockRestore())
-    const keys = [...'abcdefgh'].map((key) => `/${key}`)
+    const keys = [...'abcdefgh'].map((key) => `/${key.repeat(4000)}`)
     accepted.emit('data', Buffer.from(keys.map(read).join('')))
     expect(accepted.isPaused()).toBe(true)
     const responses = await textOf(client.end())
     expect(responses.match(/(?<="cause":")[^"]+/g)).toEqual(keys)
+  })
+
+  test('small requests that wait for their time do not pause the socket, which takes memory', async () => {
+    const client = open(fastPathPort)
+    const [accepted] = (await once(server.sockets, 'connection')) as [Socket]
+    client.write(read('/first'))
+    await once(client, 'data')
+    let nowMs = performance.now()
+    const clock = vi.spyOn(performance, 'now').mockImplementation(() => (nowMs += 20))
+    onTestFinished(() => clock.mockRestore())
+    for (const key of ['/slow', '/waits']) accepted.emit('data', Buffer.from(read(key)))
+    expect(accepted.isPaused()).toBe(false)
+    expect(await textOf(client.end())).toContain('/waits')
   })
 
   test('a half-close in the middle of a body gets 400, as from Node', async () => {

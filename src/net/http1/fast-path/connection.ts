@@ -31,6 +31,12 @@ import { PartialRequest } from './partial-request.js'
 import { HEADERS_END, SimpleRequestParser, withEscapedTarget } from './request-parser.js'
 import type { PostRoutes, PrefixRoute } from './routes.js'
 
+/**
+ * This much input may wait for its time without pausing the socket. A paused socket reserves
+ * memory, which a burst of ordinary requests on many connections would exhaust.
+ */
+const UNPAUSED_BYTES_MAX = 16 * 1024
+
 interface FastPathOptions {
   /** The v2 keys API; `undefined` leaves its requests to Node's HTTP server. */
   readonly keys: PrefixRoute | undefined
@@ -229,8 +235,9 @@ class FastPathConnection implements Reply, ChunkWriter {
     if (this.#state === 'gone') return
     if (this.#state === 'reading') this.#timer.refresh()
     const isWaiting = this.#state === 'responding' || this.#socket.writableNeedDrain
-    if (this.#rest !== undefined) this.#socket.pause()
-    else if (this.#isEnded && !isWaiting) this.#finish()
+    if (this.#rest !== undefined) {
+      if (!this.#isPostponed || this.#rest.length > UNPAUSED_BYTES_MAX) this.#socket.pause()
+    } else if (this.#isEnded && !isWaiting) this.#finish()
     else if (this.#socket.isPaused()) this.#socket.resume()
   }
 
