@@ -9,7 +9,7 @@ const CHECKS_MAX = 10
 
 /**
  * Bounds the chunks that are being read. Each may be one value of the maximum size, so the holders
- * of slots also wait while unread output has exhausted the memory budget.
+ * of slots also wait while unread output has exhausted the budget of a member short of memory.
  */
 export class ChunkSlots extends Semaphore {
   readonly #memory: MemoryBudget
@@ -25,16 +25,20 @@ export class ChunkSlots extends Semaphore {
 
   override acquire(client: string, start: () => void): void {
     super.acquire(client, () => {
-      if (!this.#memory.isExhausted('output')) start()
+      if (!this.#mustWait) start()
       else if (this.#held.push(start) === 1) this.#checkLater(1)
     })
+  }
+
+  get #mustWait(): boolean {
+    return this.#memory.isShortOfMemory && this.#memory.isExhausted('output')
   }
 
   #checkLater(count: number): void {
     this.#loop.later(CHECK_MS, () => {
       const dueCount = count % CHECKS_MAX === 0 ? 1 : 0
       const held = this.#held
-      const starts = held.splice(0, this.#memory.isExhausted('output') ? dueCount : held.length)
+      const starts = held.splice(0, this.#mustWait ? dueCount : held.length)
       if (held.length > 0) this.#checkLater(count + 1)
       for (const start of starts) start()
     })

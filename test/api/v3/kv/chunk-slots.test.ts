@@ -17,6 +17,11 @@ test('chunks are read one at a time while output is exhausted, and then all at o
     for (let at = 0; at < count; at++) timers.shift()?.()
   }
   memory.reserve('output', 1000)
+  // Slow clients do not delay the others while the member has memory to spare.
+  slots.acquire('client', () => started.push(0))
+  expect(started.splice(0)).toEqual([0])
+  slots.release()
+  memory.setShortOfMemory(true)
   for (const id of [1, 2, 3, 4, 5]) slots.acquire('client', () => started.push(id))
   check(9)
   expect(started).toEqual([])
