@@ -15,6 +15,7 @@ export const readHistory = (
 
 interface RevisionsResponse {
   readonly marks?: readonly Readonly<{ age_ms?: string; revision?: string }>[]
+  readonly linearizable?: boolean
 }
 
 /**
@@ -35,7 +36,12 @@ export async function readRevisionObservations(
     )
     const receivedMs = Date.now()
     return (response.marks ?? []).map(({ age_ms = '0', revision }) =>
-      observationOf({ ageMs: Number(age_ms), revision: Number(revision) }, sentMs, receivedMs),
+      observationOf(
+        { ageMs: Number(age_ms), revision: Number(revision) },
+        sentMs,
+        receivedMs,
+        response.linearizable === true,
+      ),
     )
   }
   return Promise.all(members.map(({ ID }) => read(ID)))

@@ -55,6 +55,8 @@ export const RevisionsResponse = define('overviewpb.RevisionsResponse', {
   outcome: enumeration(1, OUTCOMES),
   /** The oldest first. */
   marks: repeated(message(2, () => RevisionMark)),
+  /** False = the member may have lagged behind the cluster at any mark. */
+  linearizable: bool(3),
 })
 
 export const SpaceRequest = define('overviewpb.SpaceRequest', {

@@ -58,6 +58,8 @@ export class RevisionTimes {
       earliestMs: timeMs,
       latestMs: timeMs,
       revision,
+      // A response may be from a member that lags.
+      mayLag: true,
     }))
   }
 }

@@ -6,7 +6,11 @@ import type {
   OverviewSource,
   PeerOverview,
 } from '../../api/v3/overview/overview-service.js'
-import { RevisionHistory, type RevisionSample } from '../../api/v3/overview/revision-history.js'
+import {
+  RevisionHistory,
+  type RevisionSample,
+  sampleRevision,
+} from '../../api/v3/overview/revision-history.js'
 import type { SlowestRequests } from '../../api/v3/overview/slowest-requests.js'
 import type { MemberId } from '../../base/ids.js'
 import type { Member } from '../../member/member.js'
@@ -71,8 +75,12 @@ export class MemberOverview implements OverviewSource {
       options.slowRequests.rotate()
       const nowMs = clock.monotonicMs()
       this.#history.add(sampler.take(nowMs), nowMs)
-      // Without a leader, this member's revision may lag behind the cluster's.
-      if (options.member.leaderId !== 0n) this.#revisions.add(this.#revisionNow())
+      if (options.member.leaderId === 0n) return
+      sampleRevision(
+        (done) => options.member.linearize(done),
+        () => this.#revisionNow(),
+        (sample) => this.#revisions.add(sample),
+      )
     })
   }
 
@@ -116,7 +124,7 @@ export class MemberOverview implements OverviewSource {
       case 'history':
         return HistoryResponse.encode(this.history())
       case 'revisions':
-        return RevisionsResponse.encode({ marks: this.revisions() })
+        return RevisionsResponse.encode({ marks: this.revisions(), linearizable: true })
       case 'metrics':
         return MetricsResponse.encode(await this.metrics(scope === 'all'))
       default:

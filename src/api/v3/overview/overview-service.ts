@@ -78,7 +78,7 @@ export function overviewMethods(
       '/overviewpb.Overview/Revisions',
       { request: RevisionsRequest, response: RevisionsResponse },
       ({ memberId }, call) => {
-        if (isOwn(memberId)) call.reply({ marks: source.revisions() })
+        if (isOwn(memberId)) call.reply({ marks: source.revisions(), linearizable: true })
         else source.ask(memberId, 'revisions', relay(call, RevisionsResponse))
       },
       'allowed-on-learner',

@@ -107,6 +107,26 @@ export class RevisionHistory {
   }
 }
 
+/**
+ * Reads the cluster's revision, and calls `done` only if the cluster had it within the second of
+ * its mark. A member that has stalled still has a leader, so only a linearizable read proves
+ * that. A read that ends in a later second than it began is repeated once.
+ */
+export function sampleRevision(
+  linearize: (done: (failure: unknown) => void) => void,
+  now: () => RevisionSample,
+  done: (sample: RevisionSample) => void,
+  isRepeated = false,
+): void {
+  const { second } = markOf(now())
+  linearize((failure) => {
+    if (failure !== undefined) return
+    const sample = now()
+    if (markOf(sample).second === second) done(sample)
+    else if (!isRepeated) sampleRevision(linearize, now, done, true)
+  })
+}
+
 const minuteOf = ({ wallMs }: RevisionSample): number =>
   Math.floor((wallMs + MINUTE_MARGIN_MS) / MINUTE_MS)
 

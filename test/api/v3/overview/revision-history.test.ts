@@ -4,6 +4,7 @@ import { expect, test } from 'vitest'
 import {
   RevisionHistory,
   type RevisionSample,
+  sampleRevision,
 } from '../../../../src/api/v3/overview/revision-history.js'
 
 const MINUTE = 60_000
@@ -78,4 +79,23 @@ test('gives no wrong mark after a time or revision gap that is too large to stor
     const last = { ageMs: 0, revision: next.revision }
     expect([[last], [first, last]]).toContainEqual(history.marks(next))
   }
+})
+
+test('a sample needs a linearizable read within the second of its mark', () => {
+  const sampledMs = (readMs: number, failure?: string): number[] => {
+    let nowMs = 900
+    const times: number[] = []
+    const linearize = (done: (failure: unknown) => void): void => {
+      nowMs += readMs
+      done(failure)
+    }
+    sampleRevision(
+      linearize,
+      () => sampleAt(nowMs),
+      ({ monotonicMs }) => times.push(monotonicMs),
+    )
+    return times
+  }
+  expect([sampledMs(5), sampledMs(200)]).toEqual([[905], [1300]])
+  expect([sampledMs(3000), sampledMs(5, 'TIMEOUT')]).toEqual([[], []])
 })
