@@ -23,6 +23,7 @@ export interface RevisionChange {
   readonly deletions: number
   /** The first deleted key, or else the first key. */
   readonly sampleKey: Uint8Array
+  readonly events: Event[]
 }
 
 export interface HistoryRequest {
@@ -113,13 +114,22 @@ async function* responsesOf(
 /** A response always has all events of its revisions. */
 function changesOf(events: readonly Event[]): RevisionChange[] {
   const changes: { -readonly [Field in keyof RevisionChange]: RevisionChange[Field] }[] = []
-  for (const { type, kv } of events) {
+  for (const event of events) {
+    const { type, kv } = event
     if (kv === undefined) continue
     let change = changes.at(-1)
     if (change?.revision !== kv.modRevision) {
-      change = { revision: kv.modRevision, puts: 0, creations: 0, deletions: 0, sampleKey: kv.key }
+      change = {
+        revision: kv.modRevision,
+        puts: 0,
+        creations: 0,
+        deletions: 0,
+        sampleKey: kv.key,
+        events: [],
+      }
       changes.push(change)
     }
+    change.events.push(event)
     if (type === 'DELETE') {
       if (change.deletions++ === 0) change.sampleKey = kv.key
     } else {
