@@ -51,6 +51,7 @@ export function gatewayStore(calls: Calls): KeyStore {
       const { TTL } = await calls.call<TimeToLiveResponse>('lease/timetolive', request, signal)
       return Number(TTL ?? 0) >= 0
     },
+    sleep: (delayMs) => new Promise((resolve) => setTimeout(resolve, delayMs)),
     kindOf: (error) =>
       error instanceof CallFailure && !isLost(error) ? kindOfRejection(error.message) : 'unknown',
   }

@@ -2,6 +2,7 @@ import { type ConditionalWrite, type FailureKind, type KeyStore, NO_LEASE } from
 import type { LeaseCache } from './lease-cache.js'
 import { isAsWanted, outcomeOf, type RestorePlan } from './plan.js'
 import type { Tally } from './report.js'
+import { exceedsRate, retryThrottled } from './throttling.js'
 
 /** etcd's default limits are 128 operations per transaction and 1.5 MiB per request. */
 const OPERATIONS_MAX = 128
@@ -21,32 +22,39 @@ export class BatchWriter {
   readonly #revertsChanged: boolean
   readonly #leases: LeaseCache
   readonly #tally: Tally
+  readonly #signal: AbortSignal | undefined
   readonly #inFlight = new Set<Promise<void>>()
   #batch: ConditionalWrite[] = []
   #batchBytes = 0
   #failure: { readonly error: unknown } | undefined
 
-  constructor(plan: RestorePlan, leases: LeaseCache, tally: Tally) {
+  constructor(
+    plan: RestorePlan,
+    leases: LeaseCache,
+    tally: Tally,
+    signal: AbortSignal | undefined,
+  ) {
     this.#store = plan.store
     this.#revertsChanged = plan.revertsChanged
     this.#leases = leases
     this.#tally = tally
+    this.#signal = signal
   }
 
   /** Resolves when there is capacity for more. Rejects once a transaction has failed. */
-  async add(writes: Batch, signal: AbortSignal | undefined): Promise<void> {
+  async add(writes: Batch): Promise<void> {
     for (const write of writes) {
       const bytes = bytesOf(write)
       if (this.#batch.length === OPERATIONS_MAX || this.#batchBytes + bytes > BYTES_MAX)
-        await this.#send(signal)
+        await this.#send()
       this.#batch.push(write)
       this.#batchBytes += bytes
     }
   }
 
   /** Commits the rest, and waits for all transactions. */
-  async finish(signal: AbortSignal | undefined): Promise<void> {
-    await this.#send(signal)
+  async finish(): Promise<void> {
+    await this.#send()
     await this.settle()
     if (this.#failure !== undefined) throw this.#failure.error
   }
@@ -56,11 +64,11 @@ export class BatchWriter {
     await Promise.all(this.#inFlight)
   }
 
-  async #send(signal: AbortSignal | undefined): Promise<void> {
+  async #send(): Promise<void> {
     if (this.#batch.length === 0) return
     while (this.#inFlight.size >= this.#store.concurrency) await Promise.race(this.#inFlight)
     if (this.#failure !== undefined) throw this.#failure.error
-    signal?.throwIfAborted()
+    this.#signal?.throwIfAborted()
     const sent: Promise<void> = this.#commit(this.#batch)
       .catch((error: unknown) => {
         this.#failure ??= { error }
@@ -77,7 +85,8 @@ export class BatchWriter {
     if (writes.length === 0) return
     let isApplied: boolean
     try {
-      isApplied = await this.#store.commit(writes)
+      const options = { writeCount: writes.length, sleep: this.#store.sleep, signal: this.#signal }
+      isApplied = await retryThrottled(() => this.#store.commit(writes), options)
     } catch (error) {
       return this.#isolate(writes, error)
     }
@@ -94,7 +103,7 @@ export class BatchWriter {
 
   /** Halves a rejected transaction until it fits the member's limits, or one key is to blame. */
   async #isolate(writes: Batch, error: unknown): Promise<void> {
-    const kind = this.#store.kindOf(error)
+    const kind = exceedsRate(error, writes.length) ? 'too-large' : this.#store.kindOf(error)
     if (kind === 'unknown') this.#tally.addInDoubt(writes.length)
     if (!isCausedByKey(kind, writes)) throw error
     const [only] = writes

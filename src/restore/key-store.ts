@@ -79,6 +79,8 @@ export interface KeyStore {
    */
   commit(writes: readonly ConditionalWrite[]): Promise<boolean>
   isLeaseAlive(lease: bigint, signal?: AbortSignal): Promise<boolean>
+  /** The backoff after a throttled write. */
+  readonly sleep: (delayMs: number) => Promise<void>
   /** Classifies an error of the other methods. */
   kindOf(error: unknown): FailureKind
 }
@@ -88,8 +90,10 @@ const KINDS_BY_MESSAGE: readonly (readonly [RegExp, FailureKind])[] = [
   [/requested lease not found/, 'lease-not-found'],
   [/permission denied/, 'denied'],
   [/request is too large|too many operations in txn|message larger than max/, 'too-large'],
+  // A reverse proxy's limit on the request body, with gRPC and with JSON.
+  [/received from server: 413|HTTP 413|Request Entity Too Large/, 'too-large'],
 ]
 
-/** Classifies the message with which a member rejected a request. */
+/** Classifies the message with which a member or a proxy rejected a request. */
 export const kindOfRejection = (message: string): FailureKind =>
   KINDS_BY_MESSAGE.find(([pattern]) => pattern.test(message))?.[1] ?? 'rejected'

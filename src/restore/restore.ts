@@ -50,11 +50,10 @@ export async function runRestore(
 ): Promise<RestoreReport> {
   const tally = new Tally()
   const leases = new LeaseCache(plan.store)
-  const writer = new BatchWriter(plan, leases, tally)
+  const writer = new BatchWriter(plan, leases, tally, options.signal)
   try {
-    for await (const writes of plannedWrites(plan, leases, tally, options))
-      await writer.add(writes, options.signal)
-    await writer.finish(options.signal)
+    for await (const writes of plannedWrites(plan, leases, tally, options)) await writer.add(writes)
+    await writer.finish()
   } catch (error) {
     await writer.settle()
     throw new RestoreInterrupted(tally.report(), error)

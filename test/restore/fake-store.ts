@@ -13,6 +13,7 @@ export const NO_RESPONSE = 'no response'
 /** A cluster in memory, with all revisions, leases and etcd's limits. */
 export class FakeStore implements KeyStore {
   readonly concurrency = 3
+  readonly sleep = async (): Promise<void> => undefined
   /** The versions of each key, oldest first; undefined = deleted. */
   readonly #history = new Map<string, (readonly [number, Entry | undefined])[]>()
   revision = 1

@@ -149,3 +149,32 @@ test('a compaction stops a restore from the history, but not one from another so
   expect(countsOf(await runRestore(fromBackup))).toEqual({ reverted: 999, conflict: 1 })
   expect(store.all()).toEqual({ ...before, 'a/1999': 'theirs' })
 })
+
+const rateLimit = (rate: number): string =>
+  `etcdserver: tenant a has reached its limit of ${rate} writes per second`
+
+test.each([
+  [rateLimit(500), 1],
+  [rateLimit(5), 2],
+  ['unexpected HTTP status code received from server: 413; transport', 2],
+])('a transaction is retried or split after "%s"', async (message, transactions) => {
+  const { store, before, plan } = afterDeletion(10)
+  const { revision } = store
+  store.beforeCommit = () => {
+    store.beforeCommit = () => undefined
+    throw new Error(message)
+  }
+  await runRestore(await plan())
+  expect([store.all(), store.revision - revision]).toEqual([before, transactions])
+})
+
+test('a throttled restore can be cancelled', async () => {
+  const { store, plan } = afterDeletion(1)
+  const cancel = new AbortController()
+  store.beforeCommit = () => {
+    cancel.abort()
+    throw new Error(rateLimit(1))
+  }
+  const { report } = await interruption(runRestore(await plan(), { signal: cancel.signal }))
+  expect([countsOf(report), report.inDoubt]).toEqual([{}, 0])
+})

@@ -1,7 +1,8 @@
 // Goal: make-mirror's first copy writes every key once and in order, within the destination's
 // limits. Method: an in-process member with low limits, and puts of mixed sizes.
-import { afterAll, beforeAll, expect, test } from 'vitest'
+import { afterAll, beforeAll, expect, test, vi } from 'vitest'
 import { EtcdClient } from '../../../../src/client/client.js'
+import { ClientError } from '../../../../src/client/client-error.js'
 import { METHODS } from '../../../../src/client/methods.js'
 import { PutBatcher } from '../../../../src/cmd/etcdctl/commands/make-mirror/put-batcher.js'
 import { PutRequest, RangeRequest } from '../../../../src/wire/rpc.js'
@@ -51,4 +52,18 @@ test('transactions shrink until they are within the request limit', async () => 
 
 test('a put that is too large by itself fails', async () => {
   await expect(write('e', [1, 11_000], 128)).rejects.toThrow('request is too large')
+})
+
+test("a proxy's limit and a rate limit are met, and a quota fails", async () => {
+  const rejectOnce = (status: 2 | 8, message: string) =>
+    vi.spyOn(client, 'call').mockRejectedValueOnce(new ClientError({ status, message }))
+  const limit = 'etcdserver: tenant a has reached its limit of'
+  rejectOnce(2, 'unexpected HTTP status code received from server: 413; transport')
+  expect(await write('f', SMALL, 8)).toBe(8)
+  rejectOnce(8, `${limit} 8 writes per second`)
+  expect(await write('g', SMALL, 8)).toBe(4)
+  rejectOnce(8, `${limit} 7 writes per second`)
+  expect(await write('h', SMALL, 8)).toBe(8)
+  rejectOnce(8, `${limit} 7 keys`)
+  await expect(write('i', SMALL, 8)).rejects.toThrow('7 keys')
 })

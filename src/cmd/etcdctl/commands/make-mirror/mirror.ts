@@ -5,6 +5,8 @@ import { CommandFailure } from '../../../../cli/command-failure.js'
 import type { EtcdClient } from '../../../../client/client.js'
 import { bareReason, ClientError } from '../../../../client/client-error.js'
 import { METHODS } from '../../../../client/methods.js'
+import { sleep } from '../../../../platform/timers.js'
+import { retryThrottled } from '../../../../restore/throttling.js'
 import type { Event, KeyValue } from '../../../../wire/mvccpb.js'
 import {
   DeleteRangeRequest,
@@ -113,7 +115,9 @@ export class Mirror {
       const requestDeleteRange = DeleteRangeRequest.create({ key: this.#newKey(kv.key) })
       return [RequestOp.create({ requestDeleteRange })]
     })
-    await this.#options.to.call(METHODS.txn, TxnRequest.create({ success }))
+    // A revision stays atomic. A tenant's rate limit admits it after a delay.
+    const send = () => this.#options.to.call(METHODS.txn, TxnRequest.create({ success }))
+    await retryThrottled(send, { writeCount: 1, sleep })
     this.total += events.length
   }
 

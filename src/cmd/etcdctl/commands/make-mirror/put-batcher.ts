@@ -1,7 +1,9 @@
 import type { EtcdClient } from '../../../../client/client.js'
 import { ClientError } from '../../../../client/client-error.js'
 import { METHODS } from '../../../../client/methods.js'
-import { STATUS } from '../../../../net/grpc/status.js'
+import { sleep } from '../../../../platform/timers.js'
+import { kindOfRejection } from '../../../../restore/key-store.js'
+import { exceedsRate, retryThrottled } from '../../../../restore/throttling.js'
 import { type PutRequest, RequestOp, TxnRequest } from '../../../../wire/rpc.js'
 
 /** Below the default request limits of etcd (1.5 MiB) and of nginx (1 MiB). */
@@ -38,17 +40,20 @@ export class PutBatcher {
     const [first] = batch
     if (first !== undefined && batch.length === 1) {
       // A transaction is a few bytes larger than its put, which may be just within the limit.
-      await this.#client.call(METHODS.put, first)
+      await retryThrottled(() => this.#client.call(METHODS.put, first), { writeCount: 1, sleep })
       return 1
     }
     const success = batch.map((requestPut) => RequestOp.create({ requestPut }))
     try {
-      await this.#client.call(METHODS.txn, TxnRequest.create({ success }))
+      const options = { writeCount: batch.length, sleep }
+      const request = TxnRequest.create({ success })
+      await retryThrottled(() => this.#client.call(METHODS.txn, request), options)
       return batch.length
     } catch (error) {
-      const { code, status } = ClientError.from(error)
-      if (code === 'TOO_MANY_OPS') this.#opsMax = Math.floor(batch.length / 2)
-      else if (code === 'REQUEST_TOO_LARGE' || status === STATUS.RESOURCE_EXHAUSTED)
+      const { code, message } = ClientError.from(error)
+      if (code === 'TOO_MANY_OPS' || exceedsRate(error, batch.length))
+        this.#opsMax = Math.floor(batch.length / 2)
+      else if (code === 'RESOURCE_EXHAUSTED' || kindOfRejection(message) === 'too-large')
         this.#bytesMax = Math.floor(bytes / 2)
       else throw error
       return 0

@@ -81,6 +81,7 @@ export async function grpcStore(session: Session): Promise<KeyStore> {
     },
     isLeaseAlive: async (lease, signal) =>
       (await call(METHODS.leaseTimeToLive, { ID: leaseId(lease) }, signal)).TTL >= 0,
+    sleep,
     kindOf,
   }
 }

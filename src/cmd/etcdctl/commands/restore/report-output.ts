@@ -18,7 +18,7 @@ const LABELS: Readonly<Record<Outcome, readonly [string, string?]>> = {
   lock: ['skipped, lock or election'],
   conflict: ['failed, changed during the restore'],
   denied: ['failed, no permission for the key or for other keys of its lease'],
-  tooLarge: ["failed, too large for the member's --max-request-bytes"],
+  tooLarge: ["failed, too large for the member's --max-request-bytes, or for a proxy"],
 }
 
 export interface RestoreSummary {
