@@ -87,8 +87,6 @@ async function openOrigin(session: Session, store: KeyStore, range: KeyRange): P
 async function restore(session: Session, plan: RestorePlan, revision: number): Promise<void> {
   const { flags, console } = session
   const summaryOf = (report: RestoreReport, isPreview: boolean, isEnded = true) => {
-    if (isEnded && report.total === 0 && writtenCount(report) + failedCount(report) === 0)
-      throw noKeys(plan.range, revision)
     const isComplete = isEnded && !isPreview && failedCount(report) === 0
     return { report, revision, baseRevision: plan.baseRevision, isPreview, isComplete }
   }
@@ -97,8 +95,12 @@ async function restore(session: Session, plan: RestorePlan, revision: number): P
   const preview = async (): Promise<RestoreSummary> =>
     summaryOf(await withProgress('comparing', (options) => previewRestore(plan, options)), true)
 
+  if (await isSourceEmpty(plan)) throw noKeys(plan.range, revision)
   if (flags.isOn('dry-run')) return print(await preview())
   if (flags.isOn('exact') && !flags.isOn('yes')) await confirm(session, await preview())
+  // After an interruption, the next run starts from a partly restored range.
+  if (flags.isOn('exact'))
+    console.err(`The keys before this run are at revision ${plan.baseRevision}.\n`)
   const report = await untilSignal(async (signal) => {
     try {
       return await withProgress('restoring', (options) => runRestore(plan, { ...options, signal }))
@@ -111,14 +113,17 @@ async function restore(session: Session, plan: RestorePlan, revision: number): P
     }
   })
   print(summaryOf(report, false))
-  if (report.outcomes.reverted.count + report.outcomes.deleted.count > 0)
-    console.err(`The keys before this restore are at revision ${plan.baseRevision}.\n`)
   if (failedCount(report) === 0) return
   const advice =
     report.outcomes.conflict.count === 0
       ? ''
       : '. Running the command again overwrites the changes that other clients made meanwhile'
   throw new CommandFailure(`${keysText(failedCount(report))} could not be restored${advice}`)
+}
+
+async function isSourceEmpty({ source, range }: RestorePlan): Promise<boolean> {
+  for await (const { entries } of source(range)) if (entries.length > 0) return false
+  return true
 }
 
 async function confirm(session: Session, summary: RestoreSummary): Promise<void> {

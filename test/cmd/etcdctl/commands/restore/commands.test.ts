@@ -37,7 +37,7 @@ async function member(settings: EtcdSettings = {}) {
     const call = client.call.bind(client)
     client.call = (method, ...rest) =>
       method.path.endsWith('/Revisions')
-        ? Promise.resolve({ marks } as never)
+        ? Promise.resolve({ marks, linearizable: true } as never)
         : call(method, ...rest)
     return client
   }
@@ -104,6 +104,8 @@ test('a deletion is found and undone, without the later write or the election ke
   await run([...restore, '--exact'], new RecordedConsole('y\n', true))
   expect(await keys()).toBe('/app/\x1b[2J escape /app/config old /app/service up')
 
+  expect(await failure('restore', ...APP, '--rev', '1', '--exact', '--yes')).toContain('no keys')
+  expect(await keys()).toContain('/app/config old')
   expect(await failure('restore', '/app/', '--rev', '6')).toContain('add --prefix')
   expect(await failure('restore', '', '--rev', '6', '--exact', '--yes')).toContain('key is empty')
   expect(await failure('restore', ...APP, '--rev', '0')).toContain('at least 1')
@@ -125,6 +127,16 @@ test('a time selects a revision only if the range did not change around it', asy
   )
   expect(await must('restore', ...APP, '--time', '40m')).toContain('Restored from revision 3')
   expect(await keys()).toBe('/app/a x /app/b x')
+})
+
+test('an exact restore that fails has named the revision that undoes it', async () => {
+  const { must, failure } = await member()
+  for (const key of ['/app/a', '/app/b']) await must('put', key, 'x')
+  await must('del', ...APP)
+  await must('tenant', 'add', 'app', '--prefix', '/app/', '--max-keys', '1')
+  expect(await failure('restore', ...APP, '--rev', '3', '--exact', '--yes')).toMatch(
+    /before this run are at revision 4.*limit of 1 keys/s,
+  )
 })
 
 test('permissions for the range are enough, and a key that cannot return is a failure', async () => {
