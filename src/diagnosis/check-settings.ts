@@ -1,6 +1,16 @@
 /** Compares the security and backup settings of the members. */
-import { type Examination, listed, listedByValue, namesBy } from './examination.js'
+import {
+  type Examination,
+  listed,
+  listedByValue,
+  namesBy,
+  type Observation,
+} from './examination.js'
 import type { Finding } from './finding.js'
+
+/** Not a flag: the names in a member's own peer certificates. */
+export const OWN_PEER_NAMES = 'peer-certificate-names'
+const PEER_ALLOWLISTS = ['peer-cert-allowed-cn', 'peer-cert-allowed-hostname']
 
 const ADMITS_CLIENTS = 'A client that one member rejects can use another.'
 const ADMITS_PEERS = 'A peer that one member rejects can reach another.'
@@ -42,13 +52,35 @@ function deviating(groups: readonly (readonly string[])[]): readonly string[] {
   return groups.filter(({ length }) => length <= count / 2).flat()
 }
 
+/** Whether the members' allowlists differ only in that they omit the member itself. */
+function omitOnlyThemselves(flag: string, observations: readonly Observation[]): boolean {
+  const members = observations.filter(({ settings }) => settings?.has(flag))
+  const listOf = ({ settings }: Observation, name: string): readonly string[] =>
+    settings?.get(name)?.split(',') ?? []
+  const isOwn = (name: string, member: Observation): boolean =>
+    members.every((one) => listOf(one, OWN_PEER_NAMES).includes(name) === (one === member))
+  const allowed = members.flatMap((member) => listOf(member, flag))
+  return members.every((member) =>
+    allowed.every((name) => listOf(member, flag).includes(name) || isOwn(name, member)),
+  )
+}
+
+/** Whether members differ in a way that a correct configuration may have. */
+function isExpected(flag: string, observations: readonly Observation[]): boolean {
+  if (PEER_ALLOWLISTS.includes(flag)) return omitOnlyThemselves(flag, observations)
+  if (flag !== 'backup-dir') return flag === OWN_PEER_NAMES
+  // Backups on one member are enough.
+  const isSet = ({ settings }: Observation) => (settings?.get(flag) ?? 'not set') !== 'not set'
+  return observations.filter(isSet).length === 1
+}
+
 /** One finding for each setting that differs among the members on which it has an effect. */
 export function checkSettings(examination: Examination): readonly Finding[] {
   const observations = examination.observations.toSorted((a, b) => (a.name < b.name ? -1 : 1))
   const flags = new Set(observations.flatMap(({ settings }) => [...(settings?.keys() ?? [])]))
   return [...flags].flatMap((flag): readonly Finding[] => {
     const groups = namesBy(observations, ({ settings }) => settings?.get(flag))
-    if (groups.size < 2) return []
+    if (groups.size < 2 || isExpected(flag, observations)) return []
     const values = [...groups.keys()]
     const danger = dangerOf(flag, values)
     const fix = isAboutContents(flag, values)

@@ -1,4 +1,4 @@
-import { constants } from 'node:crypto'
+import { constants, X509Certificate } from 'node:crypto'
 import {
   type ConnectionOptions,
   createSecureContext,
@@ -135,6 +135,14 @@ export class TlsIdentity {
   /** The CAs that clients are verified against, from the newest good file. */
   get clientCas(): Trust['anchors'] {
     return this.#clientTrust().anchors
+  }
+
+  /** The names in the certificates that we present, as a server and when we dial. */
+  get ownNames(): string[] {
+    return [this.#pair, this.#clientPair].flatMap((pair) => {
+      const names = namesOf(new X509Certificate(pair.current().cert).toLegacyObject())
+      return names === undefined ? [] : [names.commonName, ...names.dnsNames, ...names.ipAddresses]
+    })
   }
 
   /**

@@ -7,6 +7,8 @@ import { createHash } from 'node:crypto'
 import { goDuration } from '../../base/format/go-duration.js'
 import type { BackupConfig, ServerConfig, TlsConfig } from '../../config/server-config.js'
 import { isSecure, type ServerUrl } from '../../config/urls/server-url.js'
+import { OWN_PEER_NAMES } from '../../diagnosis/check-settings.js'
+import { hasAllowlist } from '../../platform/tls/certificate-names.js'
 import type { RevocationList } from '../../platform/tls/revocation-list.js'
 import type { TlsIdentity } from '../../platform/tls/tls.js'
 import type { Setting } from '../../wire/overviewpb.js'
@@ -106,6 +108,7 @@ export function comparableSettings(config: ServerConfig, identities: Identities)
     'listen-peer-urls': urlsText(config.listenPeerUrls),
     ...tlsValues('client', config.clientTls, client),
     ...tlsValues('peer', config.peerTls, peer),
+    ...(peer && hasAllowlist(config.peerTls) && { [OWN_PEER_NAMES]: listText(peer.ownNames) }),
     ...((client ?? peer) && protocolValues(config)),
     ...accessValues(config),
     ...backupValues(config.backups),

@@ -38,7 +38,6 @@ test('doctor reports a missing and an outdated revocation list, and other differ
       /^DANGER {2}m3: --client-crl-file differs: 1 revoked certificate \(digest \w+\) on m1 and m2; not set on m3\./,
     ),
     expect.stringMatching(/^DANGER {2}m3: --audit-log differs: not set on m3; set on m1 and m2\./),
-    'ADVICE  m3: --backup-dir differs: a directory on m3; not set on m1 and m2.',
   ])
   file('b.crl', await revocationList('7f01', '7f02'))
   expect((await differences())[0]).toMatch(/on m1; 2 revoked certificates \(digest \w+\) on m2;/)
