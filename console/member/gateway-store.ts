@@ -5,15 +5,17 @@ import {
   type KeyStore,
   kindOfRejection,
 } from '../../src/restore/key-store.js'
-import { fromBase64, toBase64 } from '../data/byte-string.js'
-import { type Calls, isLost } from './lost-response.js'
+import { type ByteString, fromBase64, toBase64 } from '../data/byte-string.js'
+import { type GuardedChange, GuardedWriter } from './guarded-writer.js'
+import { isLost, type RepeatingCalls, UnknownOutcome } from './lost-response.js'
 import { CallFailure } from './member-client.js'
 import type { KeyValue, RangeResponse, TimeToLiveResponse, TxnResponse } from './messages.js'
 
 /** Browsers open six connections per host, and the page needs some of them. */
 const CONCURRENCY = 3
 
-export function gatewayStore(calls: Calls): KeyStore {
+/** `written` receives the keys that were written, or may have been. */
+export function gatewayStore(calls: RepeatingCalls, written?: Set<ByteString>): KeyStore {
   return {
     concurrency: CONCURRENCY,
     async range({ range, limit, revision }, signal) {
@@ -37,14 +39,16 @@ export function gatewayStore(calls: Calls): KeyStore {
       return responses.map(({ response_range: found }) => found?.kvs?.map(entryOf)[0])
     },
     async commit(writes) {
-      const compare = writes.map(({ key, seenRevision }) => ({
-        target: 'MOD',
-        result: 'EQUAL',
-        mod_revision: String(seenRevision),
-        key: toBase64(key),
-      }))
-      const success = writes.map(operationOf)
-      return (await calls.call<TxnResponse>('kv/txn', { compare, success })).succeeded === true
+      const note = (): void => {
+        for (const { key } of writes) written?.add(key)
+      }
+      const writer = new GuardedWriter(calls)
+      const revision = await writer.commit(writes.map(changeOf)).catch((error: unknown) => {
+        if (error instanceof UnknownOutcome) note()
+        throw error
+      })
+      if (revision !== undefined) note()
+      return revision !== undefined
     },
     async isLeaseAlive(lease, signal) {
       const request = { ID: String(lease) }
@@ -64,8 +68,8 @@ const entryOf = ({ key, value, lease = '0', mod_revision }: KeyValue): Entry => 
   modRevision: Number(mod_revision),
 })
 
-function operationOf({ key, wanted }: ConditionalWrite): unknown {
-  if (wanted === undefined) return { request_delete_range: { key: toBase64(key) } }
-  const { value, lease } = wanted
-  return { request_put: { key: toBase64(key), value: toBase64(value), lease: String(lease) } }
-}
+const changeOf = ({ key, seenRevision, wanted }: ConditionalWrite): GuardedChange => ({
+  key,
+  seenRevision: String(seenRevision),
+  ...(wanted !== undefined && { value: wanted.value, lease: String(wanted.lease) }),
+})

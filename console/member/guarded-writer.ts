@@ -2,13 +2,25 @@
 import { type ByteString, fromBase64, toBase64 } from '../data/byte-string.js'
 import { isCompacted, KeyReader } from './key-reader.js'
 import { isLeaseNotFound } from './lease-liveness.js'
-import { type RepeatingCalls, UnknownOutcome } from './lost-response.js'
-import type { KeyValue, TxnResponse } from './messages.js'
+import {
+  type Calls,
+  isLost,
+  type RepeatingCalls,
+  UnknownOutcome,
+  untraceableOutcome,
+} from './lost-response.js'
+import type { KeyValue, RangeResponse, TxnResponse } from './messages.js'
 
 /** How many later versions of a key are read in search of a lost write. */
 const LATER_VERSIONS_MAX = 100
+/** How many revisions are searched for a lost creation, and how many of them in one request. */
+const SEARCHED_REVISIONS_MAX = 20_000
+const REVISIONS_PER_REQUEST = 100
 /** Other clients have deleted or rewritten every key that could tell the outcome. */
 const UNTRACEABLE = Symbol('untraceable')
+
+/** The revision of a transaction; undefined = it was not applied. */
+type Outcome = string | undefined | typeof UNTRACEABLE
 
 /** A put if there is a value, else a deletion. */
 export interface GuardedChange {
@@ -23,8 +35,10 @@ export interface GuardedChange {
 export class GuardedWriter {
   readonly #calls: RepeatingCalls
   readonly #reader: KeyReader
-  /** The number of lost responses when the last outcome was known. */
-  #settledCount = 0
+  /** Whether an attempt has got no response. */
+  #isInDoubt = false
+  /** The revision before the first attempt to create a key. */
+  #startRevision = 0
 
   constructor(calls: RepeatingCalls) {
     this.#calls = calls
@@ -37,48 +51,92 @@ export class GuardedWriter {
    * changes.
    */
   async commit(changes: readonly GuardedChange[]): Promise<string | undefined> {
+    const creation = changes.find(isCreation)
+    if (creation !== undefined && !this.#isInDoubt) {
+      this.#startRevision = await this.#currentRevision(creation.key)
+    }
+    let outcome: Outcome
+    try {
+      outcome = await this.#calls.repeat((once) => this.#attempt(changes, once))
+    } catch (error) {
+      // A lease is checked only if the conditions hold, so no earlier attempt was applied.
+      if (this.#isInDoubt && !isLeaseNotFound(error)) throw new UnknownOutcome(error)
+      this.#isInDoubt = false
+      throw error
+    }
+    this.#isInDoubt = false
+    if (outcome === UNTRACEABLE) throw untraceableOutcome()
+    return outcome
+  }
+
+  async #attempt(changes: readonly GuardedChange[], once: Calls): Promise<Outcome> {
+    // If another client has deleted the keys meanwhile, the conditions would hold a second time.
+    if (this.#isInDoubt && changes.every(isCreation)) {
+      const earlier = await this.#findCommit(changes)
+      if (earlier !== undefined) return earlier
+    }
     const compare = changes.map(({ key, seenRevision }) => ({
       target: 'MOD',
       result: 'EQUAL',
       mod_revision: seenRevision,
       key: toBase64(key),
     }))
-    const body = { compare, success: changes.map(operationOf) }
-    const isInDoubt = (): boolean => this.#calls.lostCount > this.#settledCount
-    let revision: string | undefined | typeof UNTRACEABLE
-    try {
-      const { header, succeeded } = await this.#calls.call<TxnResponse>('kv/txn', body)
-      const now = header.revision ?? '0'
-      if (succeeded === true) revision = now
-      else if (isInDoubt()) revision = await this.#findCommit(changes, now)
-    } catch (error) {
-      // A lease is checked only if the conditions hold, so no earlier attempt was applied.
-      throw isInDoubt() && !isLeaseNotFound(error) ? new UnknownOutcome(error) : error
-    }
-    this.#settledCount = this.#calls.lostCount
-    if (revision !== UNTRACEABLE) return revision
-    throw new UnknownOutcome('A response was lost, and another client has written since then.')
+    const { header, succeeded } = await once
+      .call<TxnResponse>('kv/txn', { compare, success: changes.map(operationOf) })
+      .catch((error: unknown) => {
+        this.#isInDoubt ||= isLost(error)
+        throw error
+      })
+    if (succeeded === true) return header.revision ?? '0'
+    return this.#isInDoubt ? this.#findCommit(changes) : undefined
   }
 
-  /** The revision of an earlier attempt; undefined = none was applied. */
-  async #findCommit(
-    changes: readonly GuardedChange[],
-    now: string,
-  ): Promise<string | undefined | typeof UNTRACEABLE> {
+  /** Finds an earlier attempt. A transaction is atomic, so any one of its keys can tell. */
+  async #findCommit(changes: readonly GuardedChange[]): Promise<Outcome> {
+    const ignoreCompaction = (error: unknown): typeof UNTRACEABLE => {
+      if (!isCompacted(error)) throw error
+      return UNTRACEABLE
+    }
+    const creation = changes.find(isCreation)
+    if (creation !== undefined) {
+      return this.#findCreation(creation.key, changes).catch(ignoreCompaction)
+    }
     const puts = changes.filter(({ value }) => value !== undefined)
-    if (puts.length === 0) return (await this.#areApplied(changes, now)) ? now : undefined
-    // The transaction is atomic, so any one of its keys can tell.
     for (const put of puts) {
-      const next = await this.#nextVersion(put).catch((error: unknown) => {
-        if (!isCompacted(error)) throw error
-      })
-      if (next === undefined) continue
+      const next = await this.#nextVersion(put).catch(ignoreCompaction)
+      if (next === undefined || next === UNTRACEABLE) continue
       if (next.mod_revision === put.seenRevision) return undefined
       return (await this.#areApplied(changes, next.mod_revision)) ? next.mod_revision : undefined
     }
-    // A conflict can also be with a key to delete, while the keys to create are still missing.
     const deletions = changes.filter(({ value }) => value === undefined)
-    return (await this.#areApplied(deletions, now)) ? UNTRACEABLE : undefined
+    const now = String(await this.#currentRevision(changes[0]?.key ?? ''))
+    if (!(await this.#areApplied(deletions, now))) return undefined
+    return puts.length === 0 ? now : UNTRACEABLE
+  }
+
+  /** Reads a key at each revision since the first attempt, because it may have been deleted. */
+  async #findCreation(key: ByteString, changes: readonly GuardedChange[]): Promise<Outcome> {
+    const now = await this.#currentRevision(key)
+    for (let first = this.#startRevision + 1; first <= now; first += REVISIONS_PER_REQUEST) {
+      if (first > this.#startRevision + SEARCHED_REVISIONS_MAX) return UNTRACEABLE
+      const length = Math.min(REVISIONS_PER_REQUEST, now + 1 - first)
+      const revisions = Array.from({ length }, (_, at) => String(first + at))
+      const success = revisions.map((revision) => ({
+        request_range: { key: toBase64(key), revision, keys_only: true },
+      }))
+      const { responses = [] } = await this.#calls.call<TxnResponse>('kv/txn', { success })
+      for (const [at, revision] of revisions.entries()) {
+        const isCreated = responses[at]?.response_range?.kvs?.[0]?.create_revision === revision
+        if (isCreated && (await this.#areApplied(changes, revision))) return revision
+      }
+    }
+    return undefined
+  }
+
+  /** The user may have no permission for any other key than this one. */
+  async #currentRevision(key: ByteString): Promise<number> {
+    const request = { key: toBase64(key), count_only: true }
+    return Number((await this.#calls.call<RangeResponse>('kv/range', request)).header.revision)
   }
 
   /** The first version after the one that was seen, or that one; undefined = it cannot be read. */
@@ -86,9 +144,7 @@ export class GuardedWriter {
     let version = await this.#reader.get(key)
     for (let count = 0; version !== undefined && count < LATER_VERSIONS_MAX; count++) {
       if (version.mod_revision === seenRevision) return version
-      if (version.mod_revision === version.create_revision) {
-        return seenRevision === '0' ? version : undefined
-      }
+      if (version.mod_revision === version.create_revision) return undefined
       const before = await this.#reader.get(key, String(BigInt(version.mod_revision) - 1n))
       if (before?.mod_revision === seenRevision) return version
       version = before
@@ -99,14 +155,18 @@ export class GuardedWriter {
   async #areApplied(changes: readonly GuardedChange[], revision: string): Promise<boolean> {
     const reader = new KeyReader({ calls: this.#calls, revision })
     const entries = await reader.getAll(changes.map(({ key }) => key))
-    return changes.every(({ value, seenRevision }, at) => {
+    return changes.every(({ value, seenRevision, lease }, at) => {
       const entry = entries[at]
       if (entry === undefined) return value === undefined
       if (value === undefined) return BigInt(entry.create_revision) > BigInt(seenRevision)
+      const wantedLease = lease ?? (seenRevision === '0' ? '0' : undefined)
+      if (wantedLease !== undefined && wantedLease !== (entry.lease ?? '0')) return false
       return entry.mod_revision === revision && fromBase64(entry.value) === value
     })
   }
 }
+
+const isCreation = ({ seenRevision }: GuardedChange): boolean => seenRevision === '0'
 
 export function operationOf({ key, seenRevision, value, lease }: GuardedChange): unknown {
   if (value === undefined) return { request_delete_range: { key: toBase64(key) } }

@@ -1,7 +1,7 @@
 import { type ByteString, fromBase64 } from '../data/byte-string.js'
 import { GuardedWriter } from './guarded-writer.js'
 import { KeyReader } from './key-reader.js'
-import { type Calls, RepeatingCalls } from './lost-response.js'
+import { type Calls, FOREGROUND_TIMEOUT_MS, RepeatingCalls } from './lost-response.js'
 import type { KeyValue } from './messages.js'
 
 /** The outcome of a write that applies only if the key is unchanged since it was read. */
@@ -18,8 +18,9 @@ export class KeyWriter {
   readonly #writer: GuardedWriter
   readonly #reader: KeyReader
 
-  constructor(calls: Calls) {
-    const repeating = new RepeatingCalls(calls)
+  /** After `signal` has aborted, no write is repeated. */
+  constructor(calls: Calls, signal?: AbortSignal) {
+    const repeating = new RepeatingCalls(calls, { signal, timeoutMs: FOREGROUND_TIMEOUT_MS })
     this.#writer = new GuardedWriter(repeating)
     this.#reader = new KeyReader({ calls: repeating })
   }

@@ -7,7 +7,7 @@ export type Calls = Pick<MemberClient, 'call'>
 const FIRST_DELAY_MS = 100
 const DELAY_MAX_MS = 2000
 /** How long a dialog or an editor waits for the outcome of a write. */
-const FOREGROUND_TIMEOUT_MS = 10_000
+export const FOREGROUND_TIMEOUT_MS = 10_000
 
 /** Whether a request got no definite response, so that a write may or may not have been applied. */
 export const isLost = (error: unknown): boolean =>
@@ -17,15 +17,22 @@ export const isLost = (error: unknown): boolean =>
 export class UnknownOutcome extends Error {
   override readonly name = 'UnknownOutcome'
 
-  constructor(cause: unknown) {
+  constructor(cause: unknown, advice = 'Try again to find out.') {
     const reason = cause instanceof Error ? cause.message : String(cause)
-    super(`The outcome is unknown. Try again to find out. Cause: ${reason}`, { cause })
+    super(`The outcome is unknown. ${advice} Cause: ${reason}`, { cause })
   }
 }
 
+/** No trace of a write was found, and another attempt could apply it a second time. */
+export const untraceableOutcome = (): UnknownOutcome =>
+  new UnknownOutcome(
+    'A response was lost, and another client may have changed or deleted the key since then.',
+    'Trying again may repeat the write.',
+  )
+
 interface RepeatOptions {
   /** Ends the repetitions, but not a request in flight. */
-  readonly signal?: AbortSignal
+  readonly signal?: AbortSignal | undefined
   /** No repetition starts later than this after the first attempt. Default: no limit. */
   readonly timeoutMs?: number
   /** Called before each delay. */
@@ -35,7 +42,8 @@ interface RepeatOptions {
 /**
  * Sends a request again until it gets a response. Use it only for reads and for conditional writes.
  * Merely reading after a lost write would prove nothing, because the write may still be in flight;
- * a repetition is either applied instead of it, or fails its condition after it.
+ * a repetition is either applied instead of it, or fails its condition after it. "The key does not
+ * exist" is no such condition, because a deletion makes it true again.
  */
 export class RepeatingCalls implements Calls {
   readonly #calls: Calls
@@ -55,13 +63,16 @@ export class RepeatingCalls implements Calls {
   readonly call: Calls['call'] = (path, body, signal) =>
     this.repeat(() => this.#calls.call(path, body, signal))
 
-  /** Rejects with the last failure once the signal has aborted or the timeout has passed. */
-  async repeat<Result>(attempt: () => Promise<Result>): Promise<Result> {
+  /**
+   * Rejects with the last failure once the signal has aborted or the timeout has passed. `once`
+   * sends a request without repeating it.
+   */
+  async repeat<Result>(attempt: (once: Calls) => Promise<Result>): Promise<Result> {
     const { signal, timeoutMs = Number.POSITIVE_INFINITY, onWait } = this.#options
     const deadlineMs = performance.now() + timeoutMs
     for (let delayMs = FIRST_DELAY_MS; ; delayMs = Math.min(2 * delayMs, DELAY_MAX_MS)) {
       try {
-        return await attempt()
+        return await attempt(this.#calls)
       } catch (error) {
         if (!isLost(error)) throw error
         this.#lostCount++

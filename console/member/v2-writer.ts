@@ -1,5 +1,11 @@
 import { type ByteString, fromText } from '../data/byte-string.js'
-import { type Calls, isLost, RepeatingCalls, UnknownOutcome } from './lost-response.js'
+import {
+  type Calls,
+  isLost,
+  RepeatingCalls,
+  UnknownOutcome,
+  untraceableOutcome,
+} from './lost-response.js'
 import type { V2Keys, V2Node, V2Request } from './v2-keys.js'
 
 /** Another client has changed a node since it was shown. */
@@ -25,24 +31,39 @@ export class V2Conflict extends Error {
 export class V2Writer {
   readonly #keys: V2Keys
   readonly #calls: RepeatingCalls
+  #isCreationInDoubt = false
 
   constructor(keys: V2Keys, calls: Calls) {
     this.#keys = keys
     this.#calls = new RepeatingCalls(calls)
   }
 
-  /** Creates a key, or without a value a directory. */
-  create(
+  /**
+   * Creates a key, or without a value a directory. The request is never repeated, because the v2
+   * store has no history that could tell whether the node was created and deleted again.
+   */
+  async create(
     path: string,
     { value, ttl }: Readonly<{ value?: ByteString; ttl: string }>,
   ): Promise<void> {
     const query = { prevExist: 'false', ...(value === undefined && { dir: 'true' }) }
     const body = { ttl, ...(value !== undefined && { value }) }
-    return this.#write(
-      path,
-      async () => ({ method: 'PUT', query, body }),
-      (now) => (value === undefined ? now?.dir === true : hasValue(now, value)),
-    )
+    const attempt = async (): Promise<void> => {
+      const now = await this.#keys.read(path, { isQuorum: true })
+      if (this.#isCreationInDoubt) {
+        this.#isCreationInDoubt = false
+        if (value === undefined ? now?.dir === true : hasValue(now, value)) return
+        throw untraceableOutcome()
+      }
+      if (now !== undefined) throw new Error('This key already exists.')
+      await this.#keys.change({ method: 'PUT', query, body, path }).catch((error: unknown) => {
+        this.#isCreationInDoubt = isLost(error)
+        throw error
+      })
+    }
+    await this.#calls.repeat(attempt).catch((error: unknown) => {
+      throw this.#isCreationInDoubt ? new UnknownOutcome(error) : error
+    })
   }
 
   /** Without a TTL, the key keeps its expiry, to within the second that the API can express. */

@@ -168,6 +168,16 @@ describeWith(['daemon', 'chromium', 'etcdctl'], 'single keys in the console', ()
     await row.waitFor({ state: 'detached' })
   })
 
+  test('a v2 key that was consumed after a lost response is not created again', async () => {
+    await user.open('v2')
+    await user.press('New key…')
+    await user.page.keyboard.type('task')
+    await user.loseResponse({}, () => v2('DELETE', 'task'))
+    await user.confirm('Create')
+    await user.see('The outcome is unknown.')
+    expect(await v2('GET', 'task')).toBeUndefined()
+  })
+
   test('the TTL of a v2 directory does not blank a key that replaced it', async () => {
     await v2('PUT', 'd?dir=true')
     await user.open('v2?path=d')

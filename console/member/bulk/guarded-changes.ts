@@ -39,6 +39,11 @@ export class GuardedChanges {
     return this.#done
   }
 
+  /** Like `done`, but includes the changes with an unknown outcome. */
+  get possiblyDone(): number {
+    return this.#done + (this.#isInDoubt ? this.#pendingCount : 0)
+  }
+
   get lastDone(): GuardedChange | undefined {
     return this.#lastDone
   }

@@ -1,11 +1,15 @@
 /** Deletes the keys of a selection. */
-import { fromBase64, toBase64 } from '../../data/byte-string.js'
+import { type ByteString, fromBase64, toBase64 } from '../../data/byte-string.js'
 import { countOf } from '../../data/format-numbers.js'
 import { rangeOf } from '../../data/keys/key-scope.js'
+import { KeyReader } from '../key-reader.js'
 import { UnknownOutcome } from '../lost-response.js'
-import type { RangeResponse, TxnResponse } from '../messages.js'
+import type { KeyValue, RangeResponse, TxnResponse } from '../messages.js'
 import { type BulkOptions, GuardedChanges } from './guarded-changes.js'
-import { type Selection, scanScope, wasCounted } from './key-selection.js'
+import { type Selection, scanScope } from './key-selection.js'
+
+/** etcd's default limit is 128 operations per transaction, and the response holds the values. */
+const KEYS_PER_REQUEST = 50
 
 export interface DeleteOptions extends BulkOptions {
   /** Also deletes keys that were updated after the count. New keys still prevent the deletion. */
@@ -16,12 +20,14 @@ export interface Deletion {
   readonly count: number
   /** The last revision that has the keys. */
   readonly undoRevision: string
+  /** The keys that were deleted, or may have been; undefined = all that `undoRevision` has. */
+  readonly written?: ReadonlySet<ByteString>
   /** Why only some of the keys were deleted. */
   readonly failure?: Error
 }
 
 /** Nothing was deleted, because the keys are no longer those that were counted. */
-export class KeysChanged extends Error {
+class KeysChanged extends Error {
   override readonly name = 'KeysChanged'
 
   constructor() {
@@ -86,22 +92,47 @@ async function findDeletion(
 }
 
 async function deleteOneByOne(selection: Selection, options: DeleteOptions): Promise<Deletion> {
-  const { calls, signal, ignoresUpdates } = options
   const changes = new GuardedChanges(options)
+  const keys: ByteString[] = []
   let undoRevision = selection.revision
+  const deletion = (): Deletion => ({
+    count: changes.done,
+    undoRevision,
+    written: new Set(keys.slice(0, changes.possiblyDone)),
+  })
   try {
-    const revision = ignoresUpdates ? undefined : selection.revision
-    const pages = scanScope(selection.scope, { calls, signal, revision, isKeysOnly: true })
-    for await (const page of pages) {
-      undoRevision = page.revision
-      for (const entry of page.keys.filter((one) => wasCounted(one, selection))) {
-        await changes.add({ key: fromBase64(entry.key), seenRevision: entry.mod_revision })
-      }
+    if (options.ignoresUpdates) {
+      undoRevision = await new KeyReader(options).currentRevision(selection.scope.prefix)
+    }
+    for await (const entry of countedKeysAt(undoRevision, selection, options)) {
+      const key = fromBase64(entry.key)
+      keys.push(key)
+      await changes.add({ key, seenRevision: entry.mod_revision })
     }
     await changes.flush()
   } catch (error) {
     const failure = changes.failure(error, `of ${countOf(selection.count, 'key')} were deleted`)
-    return { count: changes.done, undoRevision, failure }
+    return { ...deletion(), failure }
   }
-  return { count: changes.done, undoRevision }
+  return deletion()
+}
+
+/** The counted keys that still exist at a revision, whatever their values are by then. */
+async function* countedKeysAt(
+  revision: string,
+  { scope, revision: counted }: Selection,
+  { calls, signal }: DeleteOptions,
+): AsyncGenerator<KeyValue, void, void> {
+  const reader = new KeyReader({ calls, signal, revision })
+  const pages = scanScope(scope, { calls, signal, revision: counted, isKeysOnly: true })
+  for await (const { keys } of pages) {
+    for (let at = 0; at < keys.length; at += KEYS_PER_REQUEST) {
+      const part = keys.slice(at, at + KEYS_PER_REQUEST)
+      const entries =
+        revision === counted ? part : await reader.getAll(part.map(({ key }) => fromBase64(key)))
+      for (const entry of entries) {
+        if (entry !== undefined && BigInt(entry.create_revision) <= BigInt(counted)) yield entry
+      }
+    }
+  }
 }

@@ -34,6 +34,8 @@ export class KeyEditor {
   readonly element: HTMLElement
   readonly #options: KeyEditorOptions
   readonly #writer: KeyWriter
+  /** Aborts when the draft is saved or discarded. */
+  readonly #ending = new AbortController()
   #draft: Draft
   #editor: Editor | undefined
   /** The write that the visible diff describes. Any edit discards it. */
@@ -68,7 +70,8 @@ export class KeyEditor {
 
   constructor(options: KeyEditorOptions) {
     this.#options = options
-    this.#writer = new KeyWriter(options.page.calls)
+    const signal = AbortSignal.any([options.signal, this.#ending.signal])
+    this.#writer = new KeyWriter(options.page.calls, signal)
     this.#draft = options.draft
     options.page.session.drafts.set(options.key, options.draft)
     const parts = [this.#concurrentChange, this.#slot, this.#validation, this.#tools, this.#review]
@@ -183,13 +186,14 @@ export class KeyEditor {
         return
       }
       page.notify(`Saved at revision ${countText(outcome.revision)}.`)
+      if (this.#ending.signal.aborted) return
       if (this.#draft.text === text) this.#end()
       else this.#continueAfterSave(write.value, outcome.revision)
     } catch (error) {
       if (!isLeaseNotFound(error)) {
         const again = button('Try again', () => this.#save(write))
         this.#show(undefined, h('p', { class: 'failure' }, messageOf(error)), again)
-        if (this.#options.signal.aborted) page.notify(messageOf(error))
+        if (!this.element.isConnected) page.notify(messageOf(error))
         return
       }
       const reason =
@@ -244,6 +248,7 @@ export class KeyEditor {
   }
 
   #end(): void {
+    this.#ending.abort()
     this.#options.page.session.drafts.delete(this.#options.key)
     this.#options.onDone()
   }

@@ -44,6 +44,33 @@ test('a creation recognizes its lost attempt, but not a key that had the same va
 })
 
 test.each([
+  ['afterWrite', [undefined], {}],
+  ['beforeWrite', [], { k: 'mine' }],
+] as const)('a creation that fails %s, with later writes %j, applies once', async (hook, theirs, all) => {
+  const { store, writer } = losing(hook, theirs)
+  store.set('k', undefined)
+  const outcome = await writer.put('k', { value: 'mine', seenRevision: '0' })
+  expect([outcome, store.all()]).toEqual([{ kind: 'written', revision: '4' }, all])
+})
+
+test('a lost rejection is not taken for a creation', async () => {
+  const older = losing('afterWrite', []).writer.put('k', { value: 'old', seenRevision: '0' })
+  expect(await older).toMatchObject({ kind: 'changed' })
+  const { writer } = losing('beforeWrite', [undefined, 'mine'])
+  const leased = writer.put('k', { value: 'mine', seenRevision: '0', lease: '7' })
+  expect(await leased).toMatchObject({ kind: 'changed' })
+})
+
+test('a cancelled save is not repeated', async () => {
+  const { store } = losing('beforeWrite', [])
+  const cancelling = new AbortController()
+  const saving = new KeyWriter(store.calls, cancelling.signal).put('k', MINE)
+  cancelling.abort()
+  await expect(saving).rejects.toThrow('The outcome is unknown.')
+  expect(store.all()).toEqual({ k: 'old' })
+})
+
+test.each([
   ['afterWrite', [], true, {}],
   ['afterWrite', ['again'], true, { k: 'again' }],
   ['beforeWrite', ['theirs'], false, { k: 'theirs' }],

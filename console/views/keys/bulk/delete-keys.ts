@@ -2,7 +2,8 @@ import { countOf, countText } from '../../../data/format-numbers.js'
 import { type ListScope, scopeText } from '../../../data/keys/key-scope.js'
 import { type Job, jobsOf } from '../../../jobs/job-list.js'
 import type { Selection } from '../../../member/bulk/key-selection.js'
-import { deleteSelection, KeysChanged } from '../../../member/bulk/prefix-delete.js'
+import { type Deletion, deleteSelection } from '../../../member/bulk/prefix-delete.js'
+import { UnknownOutcome } from '../../../member/lost-response.js'
 import { busyButton } from '../../../page/busy-button.js'
 import { h } from '../../../page/elements.js'
 import { showFormDialog } from '../../../page/form-dialog.js'
@@ -56,8 +57,8 @@ export async function deleteKeys(
 
 function deletionJob(page: Page, selection: Selection, ignoresUpdates: boolean): Job {
   const { scope, count } = selection
-  /** Set from the start, because a deletion with an unknown outcome may need an undo too. */
-  let undoRevision: string | undefined = selection.revision
+  /** Undefined = nothing was deleted. */
+  let undo: Pick<Deletion, 'undoRevision' | 'written'> | undefined
   return {
     title: `Delete ${scopeText(scope)}`,
     writesKeys: true,
@@ -71,21 +72,24 @@ function deletionJob(page: Page, selection: Selection, ignoresUpdates: boolean):
           onProgress,
           ignoresUpdates,
         })
-        undoRevision = deletion.undoRevision
+        if (deletion.written?.size !== 0) undo = deletion
         if (deletion.failure !== undefined) throw deletion.failure
-        const before = `The last revision before the deletion is ${countText(undoRevision)}.`
+        const before = `The last revision before the deletion is ${countText(deletion.undoRevision)}.`
         return `${countOf(deletion.count, 'key')} deleted. ${before}`
       } catch (error) {
-        if (error instanceof KeysChanged) undoRevision = undefined
+        if (error instanceof UnknownOutcome) undo = { undoRevision: selection.revision }
         throw error
       }
     },
     nextSteps(isComplete) {
-      const [options, revision] = [outsideViews(page), undoRevision]
+      const options = outsideViews(page)
+      const { undoRevision: revision, written } = undo ?? {}
       return [
         !isComplete && busyButton('Count again…', () => deleteKeys(options, scope, true)),
         revision !== undefined &&
-          busyButton('Undo…', () => restoreKeys(options, { scope, revision, isUndo: true })),
+          busyButton('Undo…', () =>
+            restoreKeys(options, { scope, revision, written, isUndo: true }),
+          ),
       ]
     },
   }

@@ -1,4 +1,4 @@
-import { planRestore, type RestorePlan } from '../../../../src/restore/plan.js'
+import { planRestore, type RestorePlan, type RestoreRequest } from '../../../../src/restore/plan.js'
 import {
   failedCount,
   type Outcome,
@@ -8,12 +8,14 @@ import {
 import { previewRestore, RestoreInterrupted, runRestore } from '../../../../src/restore/restore.js'
 import { historyAt } from '../../../../src/restore/scan.js'
 import { writeAddress } from '../../../data/address.js'
+import type { ByteString } from '../../../data/byte-string.js'
 import { countOf, countText } from '../../../data/format-numbers.js'
 import { filterOf, type KeyScope, rangeOf, scopeText } from '../../../data/keys/key-scope.js'
 import { samplesText, skippedTexts } from '../../../data/keys/restore-text.js'
 import { type Job, jobsOf } from '../../../jobs/job-list.js'
 import { gatewayStore } from '../../../member/gateway-store.js'
 import { isCompacted } from '../../../member/key-reader.js'
+import { RepeatingCalls } from '../../../member/lost-response.js'
 import { busyButton } from '../../../page/busy-button.js'
 import { button, type Child, h, link, present } from '../../../page/elements.js'
 import { showFormDialog } from '../../../page/form-dialog.js'
@@ -27,7 +29,12 @@ interface PastKeys {
   readonly exactness?: string | undefined
   /** Only recreates deleted keys: a key that exists again may belong to another client now. */
   readonly isUndo: boolean
+  /** Narrows the scope to the keys that a job has written. */
+  readonly written?: ReadonlySet<ByteString> | undefined
 }
+
+const keysText = ({ scope, written }: PastKeys): string =>
+  written === undefined ? scopeText(scope) : `the keys that a job changed among ${scopeText(scope)}`
 
 const compactedText = ({ revision }: PastKeys): string =>
   `Revision ${countText(revision)} has been compacted, so the cluster no longer has these values. ` +
@@ -36,11 +43,11 @@ const compactedText = ({ revision }: PastKeys): string =>
 /** Previews a restore, asks for confirmation, and starts a job. Resolves to whether it did. */
 export async function restoreKeys(options: ViewOptions, past: PastKeys): Promise<boolean> {
   const { page, signal } = options
-  const { scope, revision, isUndo } = past
-  const store = gatewayStore(page.calls)
-  const request = {
+  const { scope, revision, isUndo, written } = past
+  const store = gatewayStore(new RepeatingCalls(page.calls, { timeoutMs: 0 }))
+  const request: RestoreRequest = {
     range: rangeOf(scope),
-    includes: filterOf(scope),
+    includes: written === undefined ? filterOf(scope) : ({ key }) => written.has(key),
     source: historyAt(store, Number(revision)),
     revertsChanged: !isUndo,
     deletesNewer: !isUndo,
@@ -95,7 +102,7 @@ function confirmRestore(
   return showFormDialog({
     title: `${countOf(count, 'key differs', 'keys differ')} from revision ${countText(revision)}`,
     text: [
-      h('p', {}, `This restores ${scopeText(scope)}, with the old values and leases.`),
+      h('p', {}, `This restores ${keysText(past)}, with the old values and leases.`),
       exactness !== undefined && h('p', {}, exactness),
       ...changeList(preview),
       keptChanged.count > 0 &&
@@ -122,13 +129,14 @@ function confirmRestore(
 function restoreJob(page: Page, past: PastKeys, plan: RestorePlan): Job {
   const doneText = (report: RestoreReport): string =>
     `${countOf(writtenCount(report), 'key')} restored`
-  const before = { scope: past.scope, revision: String(plan.baseRevision), isUndo: false }
+  const written = new Set<ByteString>()
+  const before = { scope: past.scope, revision: String(plan.baseRevision), isUndo: false, written }
   let canContinue = false
   const job: Job = {
-    title: `Restore ${scopeText(past.scope)} to revision ${countText(past.revision)}`,
+    title: `Restore ${keysText(past)} to revision ${countText(past.revision)}`,
     writesKeys: true,
     async run({ calls, signal, progress }) {
-      const store = gatewayStore(calls)
+      const store = gatewayStore(calls, written)
       const source = historyAt(store, Number(past.revision))
       const onProgress = (report: RestoreReport): void =>
         progress(`${doneText(report)}…`, report.examined / report.total)
@@ -152,7 +160,9 @@ function restoreJob(page: Page, past: PastKeys, plan: RestorePlan): Job {
     },
     nextSteps: () => [
       canContinue && button('Continue', async () => jobsOf(page).start(job)),
-      !past.isUndo && busyButton('Undo…', () => restoreKeys(outsideViews(page), before)),
+      !past.isUndo &&
+        written.size > 0 &&
+        busyButton('Undo…', () => restoreKeys(outsideViews(page), before)),
     ],
   }
   return job

@@ -3,6 +3,7 @@
 import { expect, test } from 'vitest'
 import { selectKeys } from '../../../../console/member/bulk/key-selection.js'
 import { copySelection } from '../../../../console/member/bulk/prefix-copy.js'
+import { deleteSelection } from '../../../../console/member/bulk/prefix-delete.js'
 import { RepeatingCalls } from '../../../../console/member/lost-response.js'
 import { CallFailure } from '../../../../console/member/member-client.js'
 import { SmallStore } from '../small-store.js'
@@ -107,4 +108,21 @@ test.each([
   store.afterWrite = () => undefined
   expect(await move()).toMatchObject({ written: 120 - count })
   expect(moved()).toEqual(Array.from({ length: 120 }, (_, at) => `${to}${100 + at}`))
+})
+
+test.each([
+  [false, [], ['a', 'b', 'd']],
+  [true, ['a', 'b'], ['d']],
+])('a deletion by value (ignores updates: %s) deletes %j', async (ignoresUpdates, gone, left) => {
+  const store = new SmallStore()
+  for (const key of 'abc') store.set(key, 'stale')
+  store.set('d', 'fresh')
+  const calls = new RepeatingCalls(store.calls)
+  const options = { calls, signal, ignoresUpdates, onProgress: () => undefined }
+  const search = { text: 'stale', searched: 'values' } as const
+  const selection = await selectKeys({ prefix: '', search }, options)
+  for (const key of 'bd') store.set(key, 'stale again')
+  store.set('c', undefined)
+  expect((await deleteSelection(selection, options)).written).toEqual(new Set(gone))
+  expect(Object.keys(store.all())).toEqual(left)
 })
