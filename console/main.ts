@@ -1,4 +1,5 @@
 import { readAddress, writeAddress } from './data/address.js'
+import { countOf } from './data/format-numbers.js'
 import { nameText } from './data/user-name.js'
 import { jobsOf } from './jobs/job-list.js'
 import type { MemberListResponse } from './member/messages.js'
@@ -66,6 +67,8 @@ const sessions = new Sessions(
 )
 let page: Page = pageOf(sessions.current)
 let shown: { readonly name: string; readonly view: View; readonly end: AbortController } | undefined
+/** Outlives the session whose jobs it reports. */
+const stoppedJobs = h('div', { role: 'alert' })
 let noticeTimer: ReturnType<typeof setTimeout> | undefined
 
 /** The console is served one path segment below the APIs, also behind a proxy. */
@@ -95,7 +98,7 @@ function pageOf(session: Session): Page {
       // Avoids `location.hash`: if the page's URL contains a password, Firefox fires no event for
       // the first change.
       if (isNew && location.hash !== address) history.pushState(null, '', address)
-      else history.replaceState(null, '', address)
+      else history.replaceState({ user: session.user }, '', address)
       show()
     },
     whenReachable: (callback, signal) => reachability.whenReachable(callback, signal),
@@ -109,13 +112,11 @@ function render(): void {
   closeDialogs()
   for (const id of ['main', 'notice', 'user']) slot(id).replaceChildren()
   if (page.session !== sessions.current) {
-    // The address can contain a key name of the previous user.
-    if (page.session.user !== undefined) {
-      history.replaceState(null, '', writeAddress(readAddress(location.hash).view))
-      rememberPrefix(undefined)
-    }
+    if (page.session.user !== undefined) rememberPrefix(undefined)
+    reportStoppedJobs(jobsOf(page).runningCount)
     page = pageOf(sessions.current)
   }
+  slot('main').append(stoppedJobs)
   if (sessions.isPrompting) return
   const { user, isSignedOut } = page.session
   const quiet = { class: 'quiet' }
@@ -124,6 +125,28 @@ function render(): void {
   if (!isSignedOut) showMemberName().catch(() => undefined)
   offerV2().catch(() => undefined)
   show()
+}
+
+/** The next user may read this report, so it names no key. */
+function reportStoppedJobs(count: number): void {
+  if (count === 0) return
+  const text =
+    `${countOf(count, 'job')} stopped halfway, because the session ended. ` +
+    'Repeat the action to finish it. '
+  const dismiss = button('Dismiss', () => stoppedJobs.replaceChildren())
+  stoppedJobs.replaceChildren(h('p', { class: 'state failure' }, text, dismiss))
+}
+
+/**
+ * An address can contain key names and search text, and the browser's history outlives a session.
+ * So each entry records its user, and loses its parameters when anyone else opens it.
+ */
+function claimAddress(): void {
+  const { user } = page.session
+  const owner = (history.state as { user?: string } | null)?.user
+  if (owner === user) return
+  const address = owner === undefined ? undefined : writeAddress(readAddress(location.hash).view)
+  history.replaceState({ user }, '', address)
 }
 
 async function signOut(): Promise<void> {
@@ -142,6 +165,7 @@ async function signOut(): Promise<void> {
 /** Renders the view that the URL names. */
 function show(): void {
   if (sessions.isPrompting) return
+  claimAddress()
   const { view: name, parameters } = readAddress(location.hash)
   const create = VIEWS[name]
   if (create === undefined) {
@@ -152,7 +176,7 @@ function show(): void {
     shown?.end.abort()
     const end = new AbortController()
     shown = { name, end, view: create({ page, signal: end.signal }) }
-    slot('main').replaceChildren(jobsOf(page).element, shown.view.element)
+    slot('main').replaceChildren(stoppedJobs, jobsOf(page).element, shown.view.element)
     scrollTo(0, 0)
     for (const item of slot('menu').querySelectorAll('a')) {
       if (readAddress(item.hash).view === name) {

@@ -49,6 +49,10 @@ export class JobList {
     )
   }
 
+  get runningCount(): number {
+    return this.#runningCount
+  }
+
   /** Calls back after each job that may have written keys, until `signal` aborts. */
   onKeysWritten(listener: () => void, signal: AbortSignal): void {
     this.#events.addEventListener('written', listener, { signal })

@@ -281,10 +281,12 @@ describeWith(['daemon', 'chromium', 'etcd', 'etcdctl'], 'the jobs of the console
     await user.confirmCount(302, 'Restore')
     await user.see('302 keys restored.')
     expect([await countOf('r/'), await stored('elsewhere')]).toEqual([302, { '': '' }])
+    // The undo must leave a key alone that the restore has not written.
+    await put('r/a', 'theirs')
     await user.press('Undo…')
     await user.page.getByLabel('Delete the keys created since then').check()
     await user.confirmCount(302, 'Restore')
-    await expect.poll(() => stored('r/')).toEqual({ a: 'old', ab: 'new', newer: '' })
+    await expect.poll(() => stored('r/')).toEqual({ a: 'theirs', ab: 'new', newer: '' })
   })
 
   test('a job outlives its token, but not its user', async () => {
@@ -312,6 +314,7 @@ describeWith(['daemon', 'chromium', 'etcd', 'etcdctl'], 'the jobs of the console
     }
     await user.page.getByRole('heading', { name: 'Import keys' }).waitFor()
     expect(await user.page.locator('.jobs li').count()).toBe(0)
+    await user.see('1 job stopped halfway')
     await cluster.ctl(['--user', 'root:pw', 'auth', 'disable'])
     expect(await countOf('by-next/')).toBe(100)
   })

@@ -74,10 +74,20 @@ describeWith(['daemon', 'chromium', 'etcdctl'], 'the sessions of the console', (
 
   test('root can sign in after "Enable…", even if it had no password', async () => {
     await cluster.ctl(['user', 'add', 'root', '--no-password'])
+    await cluster.ctl(['role', 'add', 'second'])
+    await cluster.ctl(['user', 'grant-role', 'root', 'second'])
     const tab = await open('users')
+    const enable = (password: string) =>
+      tab.submit('Enable', { 'Password for the root user': password, 'Type it again': password })
     await tab.press('Enable…')
-    await tab.submit('Enable', { 'Password for the root user': 'pw', 'Type it again': 'pw' })
+    await enable('ü'.repeat(37))
+    await tab.see('at most 72 bytes')
+    await tab.page.route(/user\/add/, (route) => route.abort(), { times: 1 })
+    await enable('pw')
+    await tab.dialog.getByText('not responding').waitFor()
+    await enable('pw')
     await tab.see('Disable…')
+    expect(await asRoot('user', 'get', 'root')).toContain('root second')
     expect(await asRoot('get', '--print-value-only', 'app/a')).toBe('public')
     await tab.press('Delete…', tab.page.getByRole('row', { name: /^root root/ }))
     await tab.see('Disable authentication first.')
@@ -106,6 +116,18 @@ describeWith(['daemon', 'chromium', 'etcdctl'], 'the sessions of the console', (
     else await tab.signIn('alice', 'pw')
     await tab.see(next === 'nobody' ? 'sign in to continue' : 'app/')
     expect(await tab.content()).not.toMatch(SECRET)
+  })
+
+  test('the browser history leaves nothing for the next user', async () => {
+    const tab = await openAs('root', 'keys?key=vault/key')
+    await tab.see('hunter2')
+    await tab.go('keys?prefix=vault/&find=hunter2&in=values')
+    await endTokensOf('root')
+    await tab.page.reload()
+    await tab.signIn('alice', 'pw')
+    expect(await tab.content()).not.toMatch(SECRET)
+    await tab.page.goBack()
+    await expect.poll(() => tab.content()).not.toMatch(SECRET)
   })
 
   test('a rejected write is repeated only for its own user', async () => {

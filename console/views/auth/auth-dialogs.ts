@@ -22,6 +22,9 @@ const NEEDS_ROOT =
 
 type KeyRange = Pick<RolePermission, 'key' | 'end'>
 
+/** The roles of root while it is created again, so that a failed attempt does not lose them. */
+const createRootRoles = (): Set<string> => new Set()
+
 export interface AuthDialogsOptions {
   readonly page: Page
   readonly state: AuthState
@@ -50,6 +53,9 @@ export function authDialogs({ page, state, onDone }: AuthDialogsOptions) {
       submit,
       isDangerous: true,
     })
+  /** Enabling and disabling authentication both end the session. */
+  const endWarnings = (): HTMLElement[] =>
+    page.session.warnings().map((warning) => h('p', { class: 'failure' }, warning))
   const choice = (name: string, label: string, names: readonly string[]): FormField => ({
     name,
     label,
@@ -63,12 +69,18 @@ export function authDialogs({ page, state, onDone }: AuthDialogsOptions) {
   const turnOn = async (password: string): Promise<void> => {
     const { users = [] } = await calls.call<{ users?: string[] }>('auth/user/list')
     const { roles = [] } = await calls.call<{ roles?: string[] }>('auth/role/list')
-    const granted = users.includes(ROOT) ? (await readUser(calls, ROOT)).roles : []
+    const kept = page.session.own(createRootRoles)
     if (!roles.includes(ROOT)) await calls.call('auth/role/add', { name: ROOT })
-    if (users.includes(ROOT)) await calls.call('auth/user/delete', { name: ROOT })
+    if (users.includes(ROOT)) {
+      // If the member rejects the password, root is left as it was.
+      await calls.call('auth/user/changepw', { name: ROOT, password })
+      for (const role of (await readUser(calls, ROOT)).roles) kept.add(role)
+      await calls.call('auth/user/delete', { name: ROOT })
+    }
     await calls.call('auth/user/add', { name: ROOT, password })
-    for (const role of new Set([ROOT, ...granted]))
+    for (const role of new Set([ROOT, ...roles.filter((one) => kept.has(one))]))
       await calls.call('auth/user/grant', { user: ROOT, role })
+    kept.clear()
     await calls.call('auth/enable')
     await page.sessions.authenticate(ROOT, password)
   }
@@ -114,6 +126,7 @@ export function authDialogs({ page, state, onDone }: AuthDialogsOptions) {
             {},
             'Clients of the v2 API will need a user with the root role, unless v2 authentication is enabled.',
           ),
+          ...endWarnings(),
         ],
         fields: passwordFields('Password for the root user', hint),
         action: 'Enable',
@@ -124,7 +137,10 @@ export function authDialogs({ page, state, onDone }: AuthDialogsOptions) {
     turnOff: () =>
       ask({
         title: 'Disable authentication?',
-        text: [h('p', {}, 'Everyone who can connect may then read and change everything.')],
+        text: [
+          h('p', {}, 'Everyone who can connect may then read and change everything.'),
+          ...endWarnings(),
+        ],
         action: 'Disable',
         isDangerous: true,
         submit: async () => {
