@@ -1,10 +1,14 @@
 import type { MemoryBudget } from '../../../base/scheduling/memory-budget.js'
 
-/** A stream takes no further events while it has queued this much, or this part of the budget. */
+/** A stream takes no further events while it has queued this much. */
 const QUEUED_BYTES_MAX = 64 * 1024 ** 2
-const BUDGET_SHARE = 1 / 32
-/** While unread output has exhausted the budget, a stream queues only this much in total. */
-const EXHAUSTED_BYTES_MAX = 64 * 1024
+/** A stream may always queue this much in total. */
+const QUEUED_BYTES_MIN = 64 * 1024
+/**
+ * Backlogs grow until output has two thirds of the budget. Up to this share, streams with nothing
+ * unread still take a response. They need a limit too: different users share no responses.
+ */
+const CAUGHT_UP_BUDGET_SHARE = 3 / 4
 
 /** Decides whether a client's stream can take more events. */
 export class UnreadEvents {
@@ -20,15 +24,19 @@ export class UnreadEvents {
 
   /** Whether `tryAdmit` would succeed for events of any size. */
   get isCaughtUp(): boolean {
-    return this.#call.queuedBytes === 0 && !this.#budget.isExhausted('output')
+    if (this.#call.queuedBytes > 0) return false
+    const budget = this.#budget
+    if (budget.isShortOfMemory) return !budget.isExhausted('output')
+    return budget.bytesOf('output') <= budget.bytesMax * CAUGHT_UP_BUDGET_SHARE
   }
 
   tryAdmit(events: Uint8Array): boolean {
     const { queuedBytes } = this.#call
-    if (queuedBytes + events.length <= EXHAUSTED_BYTES_MAX) return true
+    if (queuedBytes + events.length <= QUEUED_BYTES_MIN) return true
     if (events === this.#last?.deref()) return true
-    const bytesMax = Math.min(QUEUED_BYTES_MAX, this.#budget.bytesMax * BUDGET_SHARE)
-    if (queuedBytes > bytesMax || this.#budget.isExhausted('output')) return false
+    // A backlog grows only while the budget could hold it twice, so the longest ones stop first.
+    const mayGrow = queuedBytes <= QUEUED_BYTES_MAX && this.#budget.fits('output', queuedBytes)
+    if (!mayGrow && !this.isCaughtUp) return false
     this.#last = new WeakRef(events)
     return true
   }

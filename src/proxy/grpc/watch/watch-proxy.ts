@@ -31,8 +31,12 @@ const REQUEST_BYTES = 768
 const WATCH_BYTES = 4096
 /** The watch id in the response to a rejected create request. */
 const NO_WATCH_ID = -1
-/** Why a member ends a watch when authentication is enabled, and when a password changes. */
-const LOGIN_MESSAGES = [errors.USER_EMPTY.message, errors.INVALID_AUTH_TOKEN.message]
+/** Why a member ends or rejects a watch whose client needs a new token. */
+const LOGIN_MESSAGES = [
+  errors.USER_EMPTY.message,
+  errors.INVALID_AUTH_TOKEN.message,
+  errors.AUTH_OLD_REVISION.message,
+]
 
 type WatchCall = StreamCall<Encodable<typeof rpc.WatchResponse>>
 
@@ -176,6 +180,8 @@ class WatchSession implements RequestListener<rpc.WatchRequest> {
   /** The watches that have left their upstream watch until the client has read its backlog. */
   readonly #parked = new Set<ProxiedWatch>()
   #resumeTimer: NodeJS.Timeout | undefined
+  /** Resuming needs a valid token, although on a member the watch would have outlived its token. */
+  #hasResumed = false
   #nextId = 0
   #waitingBytes = 0
   /** Requests are handled in order, though each may have to wait for a member. */
@@ -281,7 +287,7 @@ class WatchSession implements RequestListener<rpc.WatchRequest> {
     }
     const send: Send = (response, events) => {
       const { logsInAfterUnavailable, needsCompactRevision } = this.#client
-      if (response.canceled && logsInAfterUnavailable) {
+      if (response.canceled && (logsInAfterUnavailable || this.#hasResumed)) {
         const message = LOGIN_MESSAGES.find((one) => response.cancelReason.endsWith(one))
         if (message !== undefined) this.#fail(message, STATUS.UNAVAILABLE)
       }
@@ -323,6 +329,7 @@ class WatchSession implements RequestListener<rpc.WatchRequest> {
       return
     }
     this.#resumeTimer = undefined
+    this.#hasResumed = true
     // A watch can share only an upstream watch that is not ahead of it.
     const parked = [...this.#parked].sort((a, b) => a.nextRevision - b.nextRevision)
     this.#parked.clear()

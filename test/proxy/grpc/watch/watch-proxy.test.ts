@@ -129,13 +129,13 @@ const revisionsOf = (responses: readonly rpc.WatchResponse[]) =>
 
 test.each([
   'its client does not read',
-  'output has exhausted the budget',
+  'output fills the whole budget',
 ])('a watch waits while %s, and then gets every event once', async (cause) => {
   const { call, stream, upstream, budget } = await watch({}, '', 32 << 20)
   const resumed = new PlayedWatch()
   upstream.mockReturnValue(resumed)
   await put(stream, 6, 2 << 20)
-  const [queuedBytes, outputBytes] = cause.includes('budget') ? [0, 32 << 20] : [2 << 20, 0]
+  const [queuedBytes, outputBytes] = cause.includes('budget') ? [0, 32 << 20] : [12 << 20, 12 << 20]
   Object.assign(call, { queuedBytes })
   budget.reserve('output', outputBytes)
   await put(stream, 20, 1 << 20)
@@ -150,6 +150,34 @@ test.each([
   expect(call.responses.filter(({ created }) => created)).toHaveLength(1)
   call.cancel()
   expect([resumed.isCancelled, budget.bytesOf('watches')]).toEqual([true, 0])
+})
+
+test.each([
+  ['nothing unread, although output has exhausted the budget', 0, 22 << 20],
+  ['a backlog that the budget can hold', 8 << 20, 8 << 20],
+])('a stream with %s gets a large event', async (_, queuedBytes, outputBytes) => {
+  const { call, stream, budget } = await watch({}, '', 32 << 20)
+  Object.assign(call, { queuedBytes })
+  budget.reserve('output', outputBytes)
+  await put(stream, 6, 100_000)
+  expect([revisionsOf(call.responses), stream.isCancelled]).toEqual([[6], false])
+})
+
+test.each([
+  'etcdserver: invalid auth token',
+  'etcdserver: revision of auth store is old',
+])('a watch that cannot resume ends its stream with UNAVAILABLE: %s', async (cancelReason) => {
+  const { call, stream, upstream, budget } = await watch({}, '', 32 << 20)
+  const resumed = new PlayedWatch()
+  upstream.mockReturnValue(resumed)
+  budget.reserve('output', 32 << 20)
+  await put(stream, 6, 100_000)
+  // The budget stays exhausted, which does not delay a stream with nothing unread.
+  budget.release('output', 10 << 20)
+  await expect.poll(() => upstream.mock.calls).toHaveLength(2)
+  await resumed.respond(6, { created: true })
+  await resumed.respond(6, { canceled: true, cancelReason })
+  expect([call.responses.length, call.ending]).toEqual([1, `14 ${cancelReason}`])
 })
 
 test('a watch that is up to date does not join one that is catching up', async () => {
