@@ -62,6 +62,8 @@ interface WatchHost {
   readonly send: Send
   /** Returns true if the client cannot take these events now. The watch then gets them again. */
   maybePark(events: Uint8Array): boolean
+  /** A member has rejected the upstream watch from which an established watch was to resume. */
+  onResumeRejected(response: rpc.WatchResponse): void
   onSynced(): void
   onRestore(): void
 }
@@ -126,7 +128,9 @@ class ProxiedWatch implements Receiver, WatchProgress {
   receive(response: rpc.WatchResponse, events?: SharedEvents): void {
     // A watch that has moved to another upstream watch is not created twice.
     if (response.created && this.#isCreated) {
-      if (response.canceled) this.#forward({ ...response, created: false })
+      if (!response.canceled) return
+      this.#host.onResumeRejected(response)
+      this.#forward({ ...response, created: false })
       return
     }
     this.#isCreated = true
@@ -180,8 +184,6 @@ class WatchSession implements RequestListener<rpc.WatchRequest> {
   /** The watches that have left their upstream watch until the client has read its backlog. */
   readonly #parked = new Set<ProxiedWatch>()
   #resumeTimer: NodeJS.Timeout | undefined
-  /** Resuming needs a valid token, although on a member the watch would have outlived its token. */
-  #hasResumed = false
   #nextId = 0
   #waitingBytes = 0
   /** Requests are handled in order, though each may have to wait for a member. */
@@ -287,10 +289,7 @@ class WatchSession implements RequestListener<rpc.WatchRequest> {
     }
     const send: Send = (response, events) => {
       const { logsInAfterUnavailable, needsCompactRevision } = this.#client
-      if (response.canceled && (logsInAfterUnavailable || this.#hasResumed)) {
-        const message = LOGIN_MESSAGES.find((one) => response.cancelReason.endsWith(one))
-        if (message !== undefined) this.#fail(message, STATUS.UNAVAILABLE)
-      }
+      if (response.canceled && logsInAfterUnavailable) this.#maybeRequireLogin(response)
       if (response.canceled && !response.created && needsCompactRevision) {
         const compactRevision = response.compactRevision || revision(watch.nextRevision)
         this.#send({ ...response, compactRevision })
@@ -300,6 +299,8 @@ class WatchSession implements RequestListener<rpc.WatchRequest> {
     const watch: ProxiedWatch = new ProxiedWatch(this.#nextId, request, {
       send,
       maybePark: (events) => this.#maybePark(watch, events),
+      // On a member the watch would have outlived its token, so no client expects a cancellation.
+      onResumeRejected: (response) => this.#maybeRequireLogin(response),
       onSynced: () => this.#progress.check(),
       // The client reconnects, and sees what it would see on a restored member.
       onRestore: () => this.#fail('the cluster was restored or replaced', STATUS.UNAVAILABLE),
@@ -307,6 +308,12 @@ class WatchSession implements RequestListener<rpc.WatchRequest> {
     this.#nextId += 1
     this.#watches.set(watch.id, watch)
     this.#subscribe(watch)
+  }
+
+  /** A client can send a new token only on a new stream, where it then resumes its watches. */
+  #maybeRequireLogin({ cancelReason }: rpc.WatchResponse): void {
+    const message = LOGIN_MESSAGES.find((one) => cancelReason.endsWith(one))
+    if (message !== undefined && !this.#isClosed) this.#fail(message, STATUS.UNAVAILABLE)
   }
 
   #subscribe(watch: ProxiedWatch): void {
@@ -329,7 +336,6 @@ class WatchSession implements RequestListener<rpc.WatchRequest> {
       return
     }
     this.#resumeTimer = undefined
-    this.#hasResumed = true
     // A watch can share only an upstream watch that is not ahead of it.
     const parked = [...this.#parked].sort((a, b) => a.nextRevision - b.nextRevision)
     this.#parked.clear()

@@ -47,7 +47,7 @@ class PlayedWatch {
     const header = rpc.ResponseHeader.create({ revision: revision(at) })
     const response = rpc.WatchResponse.create({ ...init, header })
     if (response.created) this.#onCreated(response)
-    else this.#responses.push(response)
+    if (!response.created || response.canceled) this.#responses.push(response)
     await turn()
   }
 }
@@ -175,8 +175,7 @@ test.each([
   // The budget stays exhausted, which does not delay a stream with nothing unread.
   budget.release('output', 10 << 20)
   await expect.poll(() => upstream.mock.calls).toHaveLength(2)
-  await resumed.respond(6, { created: true })
-  await resumed.respond(6, { canceled: true, cancelReason })
+  await resumed.respond(6, { created: true, canceled: true, cancelReason })
   expect([call.responses.length, call.ending]).toEqual([1, `14 ${cancelReason}`])
 })
 
