@@ -76,10 +76,8 @@ async function lastBatch(name: string): Promise<number> {
   return last
 }
 
-beforeAll(async () => {
-  mkdirSync(base, { recursive: true })
-  parent = mkdtempSync(join(base, 'run-'))
-  pristine = join(parent, 'pristine')
+async function writePristine(): Promise<void> {
+  rmSync(pristine, { recursive: true, force: true })
   for (let n = 1; n <= BATCHES; n++) {
     const engine = await open('pristine')
     await writeBatch(engine, n)
@@ -87,6 +85,22 @@ beforeAll(async () => {
     if (n >= BATCHES - 5) for (n++; n <= BATCHES; n++) await writeBatch(engine, n)
     await promised((done) => engine.close(done))
   }
+}
+
+/** A compaction that the last close interrupts leaves tables that the backend does not use. */
+const wasCompacting = (): boolean =>
+  filesOf()
+    .filter((name) => /^\d/.test(name))
+    .sort()
+    .at(-1)
+    ?.endsWith('.ldb') === true
+
+beforeAll(async () => {
+  mkdirSync(base, { recursive: true })
+  parent = mkdtempSync(join(base, 'run-'))
+  pristine = join(parent, 'pristine')
+  do await writePristine()
+  while (wasCompacting())
 })
 afterAll(() => rmSync(parent, { recursive: true, force: true }))
 
