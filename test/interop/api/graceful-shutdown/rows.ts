@@ -106,6 +106,8 @@ const SERVICES: Readonly<Record<string, Readonly<Record<string, readonly MethodR
     Revisions: [completes({})],
     Space: [completes({})],
     SlowRequests: [completes({})],
+    Clients: [completes({})],
+    Settings: [completes({})],
   },
   'capturepb.Capture': { Calls: [ends({})] },
   'grpc.health.v1.Health': { Check: [completes({})], List: [completes({})], Watch: [ends({})] },
