@@ -1,4 +1,4 @@
-import { revision } from '../../../src/base/ids.js'
+import { logIndex, revision, type Term } from '../../../src/base/ids.js'
 import { Compaction } from '../../../src/core/mvcc/compaction.js'
 import { MvccStore } from '../../../src/core/mvcc/mvcc-store.js'
 import type { Member } from '../../../src/member/member.js'
@@ -162,9 +162,21 @@ export const STORE_BUGS: readonly KnownBug[] = [
       member: (_place, member) => {
         const { machine, backend } = member.state
         const apply = machine.apply.bind(machine)
+        const setIndex = backend.setConsistentIndex.bind(backend)
+        let lastTerm: Term | undefined
+        let isUnfinished = false
+        backend.setConsistentIndex = (index, entryTerm) => {
+          lastTerm = entryTerm
+          setIndex(index, entryTerm)
+        }
         machine.apply = (entry, nowMs) => {
-          if (prng.perMille(100)) backend.flush(false)
-          return apply(entry, nowMs)
+          if (lastTerm === member.term && !isUnfinished && prng.perMille(100)) {
+            setIndex(logIndex(backend.consistentIndex + 1), lastTerm)
+            backend.flush(false)
+          }
+          const applied = apply(entry, nowMs)
+          isUnfinished = applied === undefined
+          return applied
         }
       },
     }),
