@@ -273,11 +273,11 @@ function checkQuery({ query }: Target): void {
   if (problem !== undefined) throw AuthFailure.internal(problem)
 }
 
-/** Reads the body. An oversized one yields '', which is invalid JSON. */
-function readJson(request: IncomingMessage): Promise<string> {
+/** Reads the body. An oversized one yields no bytes, which is invalid JSON. */
+function readJson(request: IncomingMessage): Promise<Uint8Array> {
   return new Promise((resolve) => {
     readBody(request, FORM_BYTES_MAX, (body) =>
-      resolve(body.kind === 'body' ? body.bytes.toString('utf8') : ''),
+      resolve(body.kind === 'body' ? body.bytes : new Uint8Array()),
     )
   })
 }

@@ -21,7 +21,7 @@ const encoder = new TextEncoder()
  * UTF-8 becomes U+FFFD.
  */
 export const parseExactJson = (text: string): ExactJson | undefined =>
-  tryParse(text, (json) => {
+  tryParse(encoder.encode(text), (json) => {
     const value = readValue(json, { valuesLeft: Number.POSITIVE_INFINITY })
     json.end()
     return value
@@ -31,12 +31,14 @@ export const parseExactJson = (text: string): ExactJson | undefined =>
  * Like `parseExactJson`, for a request body: parses only the first value and ignores the rest. The
  * result is also `undefined` if it contains more than REQUEST_VALUES_MAX values.
  */
-export const parseFirstExactJson = (text: string): ExactJson | undefined =>
-  tryParse(text, (json) => readValue(json, { valuesLeft: REQUEST_VALUES_MAX }))
+export const parseFirstExactJson = (body: string | Uint8Array): ExactJson | undefined =>
+  tryParse(typeof body === 'string' ? encoder.encode(body) : body, (json) =>
+    readValue(json, { valuesLeft: REQUEST_VALUES_MAX }),
+  )
 
-function tryParse(text: string, read: (json: JsonReader) => ExactJson): ExactJson | undefined {
+function tryParse(bytes: Uint8Array, read: (json: JsonReader) => ExactJson): ExactJson | undefined {
   try {
-    return read(new JsonReader([encoder.encode(text)]))
+    return read(new JsonReader([bytes]))
   } catch (thrown) {
     if (thrown instanceof SyntaxError) return undefined
     throw thrown

@@ -115,11 +115,11 @@ function readAs<T>(json: ExactJson | undefined, read: (json: ExactJson) => T): T
 }
 
 /** The first JSON value of a request's body as a user; what follows it is ignored, as with etcd. */
-export const parseUserRequest = (body: string): V2UserRequest | undefined =>
+export const parseUserRequest = (body: string | Uint8Array): V2UserRequest | undefined =>
   readAs(parseFirstExactJson(body), readUser)
 
 /** The first JSON value of a request's body as a role. */
-export const parseRoleRequest = (body: string): V2Role | undefined =>
+export const parseRoleRequest = (body: string | Uint8Array): V2Role | undefined =>
   readAs(parseFirstExactJson(body), readRole)
 
 /** Parses a user as stored in the tree. */
