@@ -1,6 +1,7 @@
 import { threshold } from '../../base/fault-injection/buggify.js'
 import { invariant } from '../../base/invariant.js'
 import { IntervalMap } from '../../core/mvcc/interval-map.js'
+import { EventList } from './event-list.js'
 import { RevisionTail } from './revision-tail.js'
 import type { EventField, SharedEvent } from './shared-event.js'
 import { BATCH_EVENTS_MAX, EVENT_OBJECT_BYTES, EVENT_OVERHEAD_BYTES } from './watch-limits.js'
@@ -8,7 +9,7 @@ import type { Watcher } from './watcher.js'
 
 /**
  * If a batch has more groups than this, the remaining events of a revision that overfills it are
- * stored once, in the batch's `tail`, instead of once for each group.
+ * stored once, in the batch's tail, instead of once for each group.
  */
 const FEW_GROUPS = 8
 /** A revision of this size fills a stream's send queue by itself. */
@@ -17,8 +18,8 @@ const LARGE_REVISION_BYTES = 256 * 1024
 /** Unsynced watchers with the same position, range and settings. They share one response body. */
 class CatchUpGroup {
   readonly watchers: Watcher[]
-  /** Events as fields of a response, in order, without those of the batch's tail. */
-  readonly fields: EventField[] = []
+  /** The events without those of the batch's tail. */
+  readonly events = new EventList()
   /** The watchers' next revision when the batch began. */
   readonly from: number
   /** The first revision that did not fit; 0 if the watchers continue where the batch ends. */
@@ -58,20 +59,14 @@ export class CatchUpBatch {
   readonly #previousInterests = new IntervalMap<CatchUpGroup>()
   readonly #fieldsMax = threshold('watch/batch-events', BATCH_EVENTS_MAX)
   readonly #largeBytes = threshold('watch/large-revision-bytes', LARGE_REVISION_BYTES)
-  readonly tail = new RevisionTail()
+  #tail: RevisionTail | undefined = undefined
   readonly isZeroCopy: boolean
   /** Maximum memory of one revision's events; see `isOversized`. */
   revisionBytesMax: number
-  /**
-   * Whether the events' heap objects count toward `revisionBytesMax`. They do while the member is
-   * short of memory, because they must then fit into the headroom.
-   */
-  isShortOfMemory = false
   hasLargeRevision = false
   #hasFullGroup = false
   #revisionBytes = 0
   #revisionMemory = 0
-  #revisionEvents = 0
   #bytes = 0
   #fieldCount = 0
   #lastRevision = 0
@@ -88,7 +83,7 @@ export class CatchUpBatch {
     const [sample] = group.watchers as [Watcher]
     if (!sample.accepts(event) || !this.#maybeEnter(group, modRevision)) return
     const field = this.#options.fieldOf(shared, sample.settings.wantsPrevious)
-    group.fields.push(field)
+    group.events.add(field)
     this.#fieldCount++
     if (field.length > this.#currentBytes) this.#currentBytes = field.length
   }
@@ -137,17 +132,17 @@ export class CatchUpBatch {
    * must not be sent.
    */
   get isOversized(): boolean {
-    return this.#revisionMemory + this.objectBytesOf(this.#revisionEvents) > this.revisionBytesMax
+    return this.#revisionMemory > this.revisionBytesMax
   }
 
-  /** The memory of the heap objects of this many events, which counts in addition to `memoryOf`. */
-  objectBytesOf(eventCount: number): number {
-    return this.isShortOfMemory ? eventCount * EVENT_OBJECT_BYTES : 0
+  /** The work of finding one group's events in the tail. */
+  get scannedCount(): number {
+    return this.#tail?.scannedCount ?? 0
   }
 
-  /** Estimates the memory that an event takes while it is sent. */
-  memoryOf(bytes: number): number {
-    return bytes + (this.isZeroCopy ? Math.min(bytes, EVENT_OVERHEAD_BYTES) : bytes)
+  /** Estimates the memory that `count` events of this total size take while they are sent. */
+  memoryOf(bytes: number, count: number): number {
+    return bytes + (this.isZeroCopy ? Math.min(bytes, count * EVENT_OVERHEAD_BYTES) : bytes)
   }
 
   /**
@@ -176,7 +171,6 @@ export class CatchUpBatch {
         this.#lastRevision = modRevision
         this.#revisionBytes = 0
         this.#revisionMemory = 0
-        this.#revisionEvents = 0
       }
       if (mustWait?.(shared) === true) return at
       this.#takeOne(shared)
@@ -195,16 +189,19 @@ export class CatchUpBatch {
    * All events of the group, including those in the batch's tail. Build only one such list at a
    * time, because the lists of all groups together may not fit into memory.
    */
-  fieldsOf(group: CatchUpGroup): readonly EventField[] {
+  eventsOf(group: CatchUpGroup): EventList {
     const revision = this.#lastRevision
-    if (group.nextRevision !== 0 || revision < group.from) return group.fields
-    const rest = this.tail.fieldsFor(group.watchers[0] as Watcher)
-    return rest.length > 0 && this.#maybeEnter(group, revision)
-      ? group.fields.concat(rest)
-      : group.fields
+    if (group.nextRevision !== 0 || revision < group.from) return group.events
+    const rest = this.#tail?.eventsFor(group.watchers[0] as Watcher)
+    if (rest === undefined || rest.count === 0 || !this.#maybeEnter(group, revision))
+      return group.events
+    const all = new EventList()
+    all.addAll(group.events)
+    all.addAll(rest)
+    return all
   }
 
-  /** The revision at which the group's watchers continue. Call `fieldsOf` first. */
+  /** The revision at which the group's watchers continue. Call `eventsOf` first. */
   nextOf(group: CatchUpGroup): number {
     return Math.max(group.nextRevision === 0 ? this.#nextRevision : group.nextRevision, group.from)
   }
@@ -229,21 +226,21 @@ export class CatchUpBatch {
   #takeOne(shared: SharedEvent): void {
     this.#current = shared
     this.#currentBytes = 0
-    const { key, type } = shared.event
+    const { key } = shared.event
     const hasCapacity = this.#fieldCount < this.#fieldsMax
     if (hasCapacity || this.#groups.size <= threshold('watch/few-groups', FEW_GROUPS))
       this.#interests.forEachMatch(key, this.#collect)
     else if (this.#interests.matches(key)) {
       const { fieldOf } = this.#options
       const previous = fieldOf(shared, this.#previousInterests.matches(key))
-      this.tail.add(key, { type, plain: fieldOf(shared, false), previous })
+      this.#tail ??= new RevisionTail(this.ranges)
+      this.#tail.add(shared.event, fieldOf(shared, false), previous)
       this.#currentBytes = previous.length
     }
     if (this.#currentBytes === 0) return
     this.#bytes += this.#currentBytes + EVENT_OBJECT_BYTES
     this.#revisionBytes += this.#currentBytes
-    this.#revisionMemory += this.memoryOf(this.#currentBytes)
-    this.#revisionEvents++
+    this.#revisionMemory += this.memoryOf(this.#currentBytes, 1)
     this.hasLargeRevision ||= this.#revisionBytes >= this.#largeBytes
   }
 }

@@ -4,7 +4,8 @@ import type { MemoryBudget } from '../../base/scheduling/memory-budget.js'
 import type { Log } from '../../ports/log.js'
 import { CatchUpBatch } from './catch-up-batch.js'
 import { CatchUpOrder } from './catch-up-order.js'
-import { contentOfFields, type EventContent, type EventDelivery } from './event-delivery.js'
+import type { EventDelivery } from './event-delivery.js'
+import type { EventList } from './event-list.js'
 import type { PermissionRecheck } from './permission-recheck.js'
 import { SharedEvent } from './shared-event.js'
 import type { WatchHistory } from './watch-history.js'
@@ -311,7 +312,6 @@ export class CatchUp {
     this.#budget.recordGarbage(events.length * EVENT_OVERHEAD_BYTES)
     const resume = (start: number): void => {
       batch.revisionBytesMax = this.#revisionBytesMax
-      batch.isShortOfMemory = this.#budget.isShortOfMemory
       const taken = batch.take(events, nextRevision, mustWait, start)
       if (batch.hasLargeRevision) this.#kept = undefined
       if (taken === true) next()
@@ -357,10 +357,8 @@ export class CatchUp {
     let revision = 0
     for (const group of batch.groups) {
       yield
-      const bytes = batch
-        .fieldsOf(group)
-        .reduce((sum, { length }) => sum + batch.memoryOf(length) + batch.objectBytesOf(1), 0)
-      if (2 * bytes <= batch.revisionBytesMax) continue
+      const { bytes, count } = batch.eventsOf(group)
+      if (2 * batch.memoryOf(bytes, count) <= batch.revisionBytesMax) continue
       for (const watcher of group.watchers) {
         // This watcher's events may fit in a later batch whose streams all send without a copy.
         if (watcher.stream.isZeroCopy && !batch.isZeroCopy) continue
@@ -402,7 +400,7 @@ export class CatchUp {
       // Skip a group that the batch has not reached, so that its watchers keep their position in
       // the queue.
       if (batch.nextOf(group) === group.from && group.from <= this.#revisionNow()) continue
-      let content: EventContent | undefined
+      let content: EventList | undefined
       for (const watcher of group.watchers) {
         if (count >= watchersPerPass() || bytes >= bytesMax) {
           yield
@@ -412,14 +410,14 @@ export class CatchUp {
         if (watcher.state !== 'behind' || watcher.nextRevision !== group.from) continue
         // The remaining watchers keep their positions.
         if (this.isPaused) return
-        if (watcher.stream.isBlocked && (group.fields.length > 0 || batch.hasLargeRevision)) {
+        if (watcher.stream.isBlocked && (group.events.count > 0 || batch.hasLargeRevision)) {
           this.#watchers.park(watcher)
           continue
         }
         count++
         if (!this.#permissions.maySee(watcher)) continue
-        if (content === undefined) bytes += batch.tail.scannedCount
-        content ??= contentOfFields(batch.fieldsOf(group))
+        if (content === undefined) bytes += batch.scannedCount
+        content ??= batch.eventsOf(group)
         if (content.bytes > 0) {
           if (watcher.stream.isBlocked) continue
           const revision = Math.max(this.#revisionNow(), batch.nextRevision - 1)

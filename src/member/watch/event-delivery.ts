@@ -1,8 +1,6 @@
 import { isBytes } from '../../base/any-realm.js'
-import { joinBytes } from '../../base/bytes/join-bytes.js'
-import { ownedBytes } from '../../base/bytes/owned-bytes.js'
-import { threshold } from '../../base/fault-injection/buggify.js'
 import type { StoreEvent } from '../../core/mvcc/store-event.js'
+import { EventList } from './event-list.js'
 import type { ResponseEncoder } from './response-encoder.js'
 import type { EventField, SharedEvent } from './shared-event.js'
 import type { Watcher } from './watcher.js'
@@ -12,30 +10,6 @@ import type { Watcher } from './watcher.js'
  */
 const SHARED_IDS = 64
 const SLOT_COUNT = 2 * SHARED_IDS
-
-/** Fields are concatenated into one part up to this total size and this mean size. */
-const JOINED_BYTES_MAX = 1024 * 1024
-const JOINED_MEAN_BYTES_MAX = 4096
-/** Parts of a smaller mean size are always concatenated: queuing them costs more than a copy. */
-const QUEUED_MEAN_BYTES_MIN = 256
-
-/**
- * For each event, the longest merged part that starts with it. Responses with overlapping events
- * share that part.
- */
-const mergedParts = new WeakMap<Uint8Array, Uint8Array>()
-
-/** Encoded events: as single `fields` for fragmenting, and as fewer `parts` for sending. */
-export interface EventContent {
-  readonly fields: readonly EventField[]
-  readonly parts: readonly Uint8Array[]
-  readonly bytes: number
-  /**
-   * The content split into fragments, for each fragment size limit. That limit depends on the
-   * length of a watcher's response header.
-   */
-  fragments?: Map<number, readonly EventContent[]>
-}
 
 /** Sends events to watchers, sharing the encoded bytes wherever they are identical. */
 export class EventDelivery {
@@ -90,8 +64,10 @@ export class EventDelivery {
   }
 
   /** Encodes events for all watchers with the same `wantsPrevious`. */
-  contentOf(events: readonly SharedEvent[], wantsPrevious: boolean): EventContent {
-    return contentOfFields(events.map((shared) => this.fieldOf(shared, wantsPrevious)))
+  contentOf(events: readonly SharedEvent[], wantsPrevious: boolean): EventList {
+    const content = new EventList()
+    for (const shared of events) content.add(this.fieldOf(shared, wantsPrevious))
+    return content
   }
 
   /** One event as a field of a response. */
@@ -103,30 +79,29 @@ export class EventDelivery {
    * Sends several events to one watcher, in fragments if the response is large and it requested
    * them.
    */
-  sendMany(watcher: Watcher, content: EventContent, revision: number): void {
+  sendMany(watcher: Watcher, content: EventList, revision: number): void {
     watcher.isQuiet = false
     watcher.sentRevision = revision
-    const { fields, parts, bytes } = content
-    this.#eventsSent += fields.length
+    const { count, bytes } = content
+    this.#eventsSent += count
     this.#responsesSent++
     const head = this.#encoder.head(revision, watcher.id, false)
     const isBig = head.length + bytes >= this.#fragmentBytes
-    if (isBig && fields.length > 1 && watcher.settings.wantsFragments) {
+    if (isBig && count > 1 && watcher.settings.wantsFragments) {
       this.#sendFragments(watcher, content, revision)
     } else {
-      watcher.stream.send([head, ...parts], fields.length)
+      watcher.stream.send([head, ...content.parts], count)
     }
   }
 
   /** All fragments but the last have `fragment` set. */
-  #sendFragments(watcher: Watcher, content: EventContent, revision: number): void {
+  #sendFragments(watcher: Watcher, content: EventList, revision: number): void {
     const bytesMax = this.#fragmentBytes - this.#encoder.head(revision, watcher.id, true).length
-    content.fragments ??= new Map()
-    const fragments = content.fragments.get(bytesMax) ?? fragmentsOf(content.fields, bytesMax)
-    content.fragments.set(bytesMax, fragments)
-    for (const fragment of fragments) {
-      const head = this.#encoder.head(revision, watcher.id, fragment !== fragments.at(-1))
-      watcher.stream.send([head, ...fragment.parts], fragment.fields.length)
+    const fragments = content.fragmentParts(bytesMax)
+    for (const parts of fragments) {
+      const isLast = parts === fragments.at(-1)
+      const head = this.#encoder.head(revision, watcher.id, !isLast)
+      watcher.stream.send([head, ...parts], isLast ? content.count : 0)
     }
   }
 
@@ -156,56 +131,4 @@ export class EventDelivery {
     this.forget()
     this.#sharedFor = shared
   }
-}
-
-/** As in etcd, each fragment holds as many events as stay below the limit, but at least one. */
-function fragmentsOf(fields: readonly EventField[], bytesMax: number): EventContent[] {
-  const starts: number[] = []
-  let bytes = Number.POSITIVE_INFINITY
-  fields.forEach(({ length }, at) => {
-    bytes += length
-    if (bytes < bytesMax) return
-    starts.push(at)
-    bytes = length
-  })
-  return starts.map((start, at) => contentOfFields(fields.slice(start, starts[at + 1])))
-}
-
-/** Replaces each run of parts that are adjacent in a slab with one part. */
-function mergeAdjacent(parts: readonly Uint8Array[]): Uint8Array[] {
-  const merged: Uint8Array[] = []
-  for (let at = 0; at < parts.length; ) {
-    const first = parts[at++] as Uint8Array
-    const { buffer, byteOffset } = first
-    let { length } = first
-    while (parts[at]?.byteOffset === byteOffset + length && parts[at]?.buffer === buffer)
-      length += (parts[at++] as Uint8Array).length
-    const known = length === first.length ? first : (mergedParts.get(first) ?? first)
-    const part =
-      known.length === length ? known : ownedBytes(new Uint8Array(buffer, byteOffset, length))
-    if (length > known.length) mergedParts.set(first, part)
-    merged.push(part)
-  }
-  return merged
-}
-
-/** Wraps events that are already encoded. */
-export function contentOfFields(fields: readonly EventField[]): EventContent {
-  const parts: Uint8Array[] = []
-  let bytes = 0
-  for (const field of fields) {
-    if (isBytes(field)) parts.push(field)
-    else parts.push(...field.parts)
-    bytes += field.length
-  }
-  const isSmall =
-    fields.length > 1 &&
-    bytes <=
-      Math.min(
-        threshold('watch/joined-bytes', JOINED_BYTES_MAX),
-        fields.length * JOINED_MEAN_BYTES_MAX,
-      )
-  const merged = isSmall || fields.length === 1 ? parts : mergeAdjacent(parts)
-  const isScattered = bytes < (merged.length - 1) * QUEUED_MEAN_BYTES_MIN
-  return { fields, parts: isSmall || isScattered ? [joinBytes(merged)] : merged, bytes }
 }

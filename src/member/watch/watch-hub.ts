@@ -6,7 +6,8 @@ import type { Clock, Entropy } from '../../ports/clock.js'
 import type { Log } from '../../ports/log.js'
 import { affectedWatchers } from './affected-watchers.js'
 import { CatchUp } from './catch-up.js'
-import { type EventContent, EventDelivery } from './event-delivery.js'
+import { EventDelivery } from './event-delivery.js'
+import type { EventList } from './event-list.js'
 import { PermissionRecheck } from './permission-recheck.js'
 import { ProgressSchedule } from './progress-schedule.js'
 import { RecentEvents } from './recent-events.js'
@@ -390,7 +391,7 @@ export class WatchHub {
     this.#previousBytesLeft = this.#budget.bytesMax * RESPONSE_BUDGET_SHARE
     let bytesLeft = threshold('watch/live-bytes', LIVE_BYTES_MAX)
     /** The content for watchers that match every event, without and with prev_kv. */
-    const whole: (EventContent | undefined)[] = [undefined, undefined]
+    const whole: (EventList | undefined)[] = [undefined, undefined]
     for (const watcher of touched) {
       const matched = watcher.matched as SharedEvent[]
       watcher.matched = undefined

@@ -34,7 +34,7 @@ const EVENTS = store.all.map((event) => new SharedEvent(event))
 /** An event takes 10 bytes, and 30 with its previous value. */
 function batchOf(watchers: readonly Watcher[], revisionsMax = 9, bytesMax = 9999) {
   const fieldOf = ({ event }: SharedEvent, wantsPrevious: boolean) =>
-    new Uint8Array(wantsPrevious ? 30 : 10).fill(event.modRevision)
+    new Uint8Array(wantsPrevious ? 30 : 10).fill(event.modRevision, 0, 1)
   const batch = new CatchUpBatch(watchers, {
     revisionsMax,
     bytesMax,
@@ -45,7 +45,7 @@ function batchOf(watchers: readonly Watcher[], revisionsMax = 9, bytesMax = 9999
   const shown = () =>
     [...batch.groups].map(
       (group) =>
-        `${group.fields.map((field) => (field as Uint8Array)[0]).join('')}>${batch.nextOf(group)}`,
+        `${Buffer.concat(batch.eventsOf(group).parts).filter(Boolean).join('')}>${batch.nextOf(group)}`,
     )
   return { batch, shown }
 }

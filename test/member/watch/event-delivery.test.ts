@@ -2,8 +2,8 @@
 // Method: inspect the response parts that clients of a hub get from a model store.
 import { expect, test, vi } from 'vitest'
 import { revision, term } from '../../../src/base/ids.js'
-import { contentOfFields } from '../../../src/member/watch/event-delivery.js'
-import { SharedEvent } from '../../../src/member/watch/shared-event.js'
+import { EventList } from '../../../src/member/watch/event-list.js'
+import { type EventField, SharedEvent } from '../../../src/member/watch/shared-event.js'
 import { WatchResponse } from '../../../src/wire/rpc.js'
 import { setUp } from './setup.js'
 import { type CreateOptions, TestClient } from './test-client.js'
@@ -17,18 +17,24 @@ function watching(hub: Hub, options: Partial<CreateOptions> = {}): TestClient {
   return client
 }
 
+function listOf(fields: readonly EventField[]): EventList {
+  const list = new EventList()
+  for (const field of fields) list.add(field)
+  return list
+}
+
 const changes = (keys: string) => [...keys].map((key) => ({ key, value: 'v'.repeat(20) }))
 
 test('fields are joined into one part unless there is only one, or they are large', () => {
   const [one, two] = [Uint8Array.of(1), Uint8Array.of(2, 3)]
-  expect(contentOfFields([one, two])).toEqual({
-    fields: [one, two],
+  expect(listOf([one, two])).toMatchObject({
+    count: 2,
     parts: [Uint8Array.of(1, 2, 3)],
     bytes: 3,
   })
-  expect(contentOfFields([two]).parts[0]).toBe(two)
+  expect(listOf([two]).parts[0]).toBe(two)
   const partCount = (count: number, bytes: number) =>
-    contentOfFields(new Array<Uint8Array>(count).fill(new Uint8Array(bytes))).parts.length
+    listOf(new Array<Uint8Array>(count).fill(new Uint8Array(bytes))).parts.length
   expect([partCount(256, 4096), partCount(257, 4096), partCount(2, 4097)]).toEqual([1, 257, 2])
 })
 
@@ -166,7 +172,7 @@ test('a large event refers to its key-values, unless they are small parts of a b
     isCreate: false,
   } as const
   const field = new SharedEvent({ ...event, kv }).withPrevious(() => previous)
-  const { parts, bytes } = contentOfFields([field, field])
+  const { parts, bytes } = listOf([field, field])
   expect(parts.filter((part) => part === kv)).toHaveLength(2)
   expect(parts.some((part) => part.buffer === previous.buffer)).toBe(false)
   expect(Buffer.concat(parts)).toHaveLength(bytes)
