@@ -1,12 +1,16 @@
 /** Encodes the repeated fields of lease responses item by item, without an object per item. */
-import { bytesFromLatin1 } from '../base/bytes/latin1.js'
+import { writeLatin1 } from '../base/bytes/latin1.js'
 import type { LeaseId } from '../base/ids.js'
-import { type Encodable, preEncoded } from './codec.js'
+import { forEachInSlices, type SlicedWork } from '../base/scheduling/sliced-work.js'
+import type { Encodable } from './codec.js'
 import { LeaseLeasesResponse, LeaseStatus, LeaseTimeToLiveResponse } from './rpc.js'
 import { Writer } from './writer.js'
 
 const LENGTH_DELIMITED = 2
 const KEYS_TAG = 5 * 8 + LENGTH_DELIMITED
+const RESPONSE_TAG = 1 * 8 + LENGTH_DELIMITED
+/** A tag and a length, with the slack that a Writer reserves. */
+const FRAMING_BYTES_MAX = 32
 
 function varintBytes(value: number): number {
   let bytes = 1
@@ -19,7 +23,10 @@ export const ATTACHED_KEY = {
   bytesOf: (key: string): number => 1 + varintBytes(key.length) + key.length,
   write(key: string, writer: Writer): void {
     writer.uint32(KEYS_TAG)
-    writer.bytes(bytesFromLatin1(key))
+    writer.uint32(key.length)
+    writer.reserve(key.length)
+    writeLatin1(key, writer.buffer, writer.position)
+    writer.position += key.length
   },
 }
 
@@ -37,14 +44,18 @@ export const LISTED_LEASE = {
   },
 }
 
-/** A whole response with these latin1 keys, for use as a nested message. */
-export function timeToLiveWithKeys(
+/** Encodes the body for `/leases/internal`: a message whose only field is this response. */
+export function* encodeForwardedTimeToLive(
   fields: Omit<Encodable<typeof LeaseTimeToLiveResponse>, 'keys'>,
   keys: readonly string[],
-): LeaseTimeToLiveResponse {
-  const writer = new Writer()
-  LeaseTimeToLiveResponse.write(fields, writer)
-  writer.reserve(keys.reduce((sum, key) => sum + ATTACHED_KEY.bytesOf(key), 0))
-  for (const key of keys) ATTACHED_KEY.write(key, writer)
-  return preEncoded(writer.view())
+): SlicedWork<Uint8Array> {
+  const start = LeaseTimeToLiveResponse.encode(fields)
+  let bytes = start.length
+  yield* forEachInSlices(keys, (key) => (bytes += ATTACHED_KEY.bytesOf(key)))
+  const writer = new Writer(bytes + FRAMING_BYTES_MAX)
+  writer.uint32(RESPONSE_TAG)
+  writer.uint32(bytes)
+  writer.raw(start)
+  yield* forEachInSlices(keys, (key) => ATTACHED_KEY.write(key, writer))
+  return writer.view()
 }

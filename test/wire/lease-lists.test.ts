@@ -2,7 +2,13 @@
 // predicted sizes. Method: keys and ids on both sides of the varint boundaries.
 import { expect, test } from 'vitest'
 import { leaseId } from '../../src/base/ids.js'
-import { ATTACHED_KEY, LISTED_LEASE, timeToLiveWithKeys } from '../../src/wire/lease-lists.js'
+import { runAtOnce } from '../../src/base/scheduling/sliced-work.js'
+import { LeaseInternalResponse } from '../../src/net/peer/calls/leader-calls.js'
+import {
+  ATTACHED_KEY,
+  encodeForwardedTimeToLive,
+  LISTED_LEASE,
+} from '../../src/wire/lease-lists.js'
 import { LeaseLeasesResponse, LeaseTimeToLiveResponse } from '../../src/wire/rpc.js'
 import { Writer } from '../../src/wire/writer.js'
 
@@ -16,9 +22,14 @@ test('the size of an attached key is the size of its field', () => {
 
 test('a response with attached keys has the bytes of the general codec', () => {
   const fields = { ID: leaseId(7n), TTL: 5, grantedTTL: 10 }
-  const expected = LeaseTimeToLiveResponse.encode({ ...fields, keys: KEYS.map(bytesOf) })
-  const encoded = timeToLiveWithKeys(fields, KEYS) as unknown as Uint8Array
-  expect(Buffer.compare(encoded, expected)).toBe(0)
+  const response = LeaseTimeToLiveResponse.create({ ...fields, keys: KEYS.map(bytesOf) })
+  const encoded = runAtOnce(encodeForwardedTimeToLive(fields, KEYS))
+  expect(Buffer.compare(encoded, LeaseInternalResponse.encode({ response }))).toBe(0)
+})
+
+test('a response with many attached keys is encoded in slices', () => {
+  const slices = [...encodeForwardedTimeToLive({}, new Array<string>(100_000).fill('key'))]
+  expect(slices.length).toBeGreaterThan(20)
 })
 
 test.each([1n, 128n, 2n ** 63n - 1n, -1n])('the listed lease %s has its predicted size', (id) => {

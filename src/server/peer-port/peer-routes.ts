@@ -21,7 +21,6 @@ import {
   LEASE_BATCH_PATH,
   LeaseBatchRequest,
   LeaseInternalRequest,
-  LeaseInternalResponse,
   PROMOTION_DENIED,
   SILENCES_PATH,
   TTL_BATCH_PATH,
@@ -29,10 +28,10 @@ import {
 import { FORCED_REMOVALS_HEADER, MEMBER_ID_HEADER } from '../../net/peer/protocol/peer-headers.js'
 import { setTimeout } from '../../platform/timers.js'
 import type { Log } from '../../ports/log.js'
-import { timeToLiveWithKeys } from '../../wire/lease-lists.js'
 import { WireError } from '../../wire/reader.js'
-import { LeaseKeepAliveRequest, LeaseKeepAliveResponse, ResponseHeader } from '../../wire/rpc.js'
+import { LeaseKeepAliveRequest, LeaseKeepAliveResponse } from '../../wire/rpc.js'
 import { backendUsageOf } from '../maintenance/nospace-disarmer.js'
+import { ForwardedTtls } from './forwarded-ttls.js'
 import { readAllTtls, renewAll } from './lease-batches.js'
 
 /** Limit of a request body. The largest, a batch of lease ids, is far smaller. */
@@ -103,10 +102,12 @@ export interface PeerRoutesOptions {
 export class PeerRoutes {
   readonly #options: PeerRoutesOptions
   readonly #member: Member
+  readonly #forwardedTtls: ForwardedTtls
 
   constructor(options: PeerRoutesOptions) {
     this.#options = options
     this.#member = options.member
+    this.#forwardedTtls = new ForwardedTtls(options.member)
   }
 
   handle(request: IncomingMessage, response: ServerResponse): void {
@@ -294,26 +295,10 @@ export class PeerRoutes {
     if (!this.#member.isLeader) return text(500, errors.NOT_PRIMARY_LESSOR.message)
     if (!(await this.#hasApplied())) return NOT_CAUGHT_UP
     await new Promise<void>((pass) => passFailpoint('beforeLookupWhenForwardLeaseTimeToLive', pass))
-    return new Promise((resolve) => {
-      this.#member.leaseTimeToLive(request.ID, request.keys, (outcome) => {
-        if (outcome.kind === 'found') {
-          const fields = {
-            /** etcd fills in this header, and panics if it is missing. */
-            header: ResponseHeader.create({}),
-            ID: request.ID,
-            TTL: outcome.ttlSeconds,
-            grantedTTL: outcome.grantedTtlSeconds,
-          }
-          const response = timeToLiveWithKeys(fields, outcome.keys)
-          resolve({
-            status: 200,
-            type: 'application/protobuf',
-            body: LeaseInternalResponse.encode({ response }),
-          })
-        } else if (outcome.code === 'LEASE_NOT_FOUND') resolve(text(404, 'lease not found'))
-        else resolve(text(500, errors[outcome.code].message))
-      })
-    })
+    const result = await this.#forwardedTtls.read(request)
+    if (result === 'LEASE_NOT_FOUND') return text(404, 'lease not found')
+    if (typeof result === 'string') return text(500, errors[result].message)
+    return { status: 200, type: 'application/protobuf', body: result }
   }
 
   /** Waits until the entries that were committed at the time of the call are applied. */
