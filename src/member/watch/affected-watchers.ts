@@ -1,4 +1,4 @@
-import { lowerBound } from '../../core/mvcc/key-index/key-tree.js'
+import { lowerBound } from '../../base/collections/lower-bound.js'
 import type { StoreEvents } from '../../core/mvcc/store-event.js'
 import type { Watcher, WatcherStream } from './watcher.js'
 

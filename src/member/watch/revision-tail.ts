@@ -1,4 +1,4 @@
-import { lowerBound } from '../../core/mvcc/key-index/key-tree.js'
+import { lowerBound } from '../../base/collections/lower-bound.js'
 import type { StoreEvent } from '../../core/mvcc/store-event.js'
 import { EventList } from './event-list.js'
 import type { EventField } from './shared-event.js'

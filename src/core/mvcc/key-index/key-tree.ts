@@ -1,3 +1,4 @@
+import { lowerBound } from '../../../base/collections/lower-bound.js'
 import { invariant } from '../../../base/invariant.js'
 import type { Inner, KeyTreeBuilder, Leaf, Node } from './key-tree-builder.js'
 
@@ -245,23 +246,6 @@ function childOf(node: Inner, at: number): Node {
   const child = node.children[at]
   invariant(child !== undefined, 'an inner node has a child for each bound')
   return child
-}
-
-/** The first position in [from, until) whose key is not below `key`; `until` if there is none. */
-export function lowerBound(
-  keys: readonly string[],
-  key: string,
-  from = 0,
-  until = keys.length,
-): number {
-  let low = from
-  let high = until
-  while (low < high) {
-    const middle = (low + high) >>> 1
-    if ((keys[middle] as string) < key) low = middle + 1
-    else high = middle
-  }
-  return low
 }
 
 /** The child in which `key` is, or would be. */
