@@ -1,14 +1,11 @@
 import { threshold } from '../fault-injection/buggify.js'
 
-/** A shard with more entries is split. Sorting or copying one takes a few milliseconds. */
+/** A shard with more entries is split. Copying one takes a few milliseconds. */
 const SHARD_ENTRIES_MAX = 8191
 /** Number of keys from which a split estimates the median. */
 const SAMPLE_SIZE = 32
 
 const NO_BOUNDS: readonly never[] = []
-
-/** Whether an iteration may omit the keys of [start, end). */
-export type MaySkip<Key> = (start: Key, end: Key) => boolean
 
 /**
  * A map for as many entries as fit in memory. V8 limits a `Map` to 2^24 entries, deleted ones
@@ -65,23 +62,12 @@ export class LargeMap<Key extends string | bigint, Value> {
     this.#size = 0
   }
 
-  *keys(maySkip?: MaySkip<Key>): Generator<Key, void> {
-    const bounds = this.#bounds
-    for (const [at, shard] of this.#shards.entries()) {
-      const start: Key | undefined = bounds[at - 1]
-      const end: Key | undefined = bounds[at]
-      if (start === undefined || end === undefined || maySkip?.(start, end) !== true)
-        yield* shard.keys()
-    }
+  *keys(): Generator<Key, void> {
+    for (const shard of this.#shards) yield* shard.keys()
   }
 
   *values(): Generator<Value, void> {
     for (const shard of this.#shards) yield* shard.values()
-  }
-
-  /** The keys in the order of `keys`, which takes several times as long. */
-  keyArray(): Key[] {
-    return ([] as Key[]).concat(...this.#shards.map((shard) => [...shard.keys()]))
   }
 
   /** The values in the order of `values`, which takes several times as long. */
@@ -91,11 +77,6 @@ export class LargeMap<Key extends string | bigint, Value> {
 
   *[Symbol.iterator](): Generator<[Key, Value], void> {
     for (const shard of this.#shards) yield* shard
-  }
-
-  /** All keys in ascending order, in chunks. Each chunk is sorted only when it is requested. */
-  *sortedKeyChunks(): Generator<Key[], void> {
-    for (const shard of this.#shards) if (shard.size > 0) yield [...shard.keys()].sort(compareKeys)
   }
 
   #shard(index: number): Map<Key, Value> {

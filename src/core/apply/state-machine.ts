@@ -242,7 +242,7 @@ export class StateMachine {
     const { lessor, store, leaseRows } = this.#parts
     if (!lessor.has(id)) return failedWith('LEASE_NOT_FOUND')
     const transaction = store.begin()
-    for (const keys of lessor.sortedKeysOf(id)) {
+    for (const keys of lessor.keyChunksOf(id)) {
       if (transaction.changeCount > 0) yield
       transaction.deleteKeys(keys)
     }

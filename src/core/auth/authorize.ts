@@ -4,10 +4,10 @@
  */
 
 import { latin1FromBytes } from '../../base/bytes/latin1.js'
-import type { MaySkip } from '../../base/collections/large-map.js'
+import type { MaySkip } from '../../base/collections/sorted-map.js'
 import type { ErrorCode } from '../../base/errors.js'
 import type { LeaseId } from '../../base/ids.js'
-import { exhaustive, invariant } from '../../base/invariant.js'
+import { exhaustive } from '../../base/invariant.js'
 import type { OperationRequest, V3Request } from '../../wire/raft-envelope.js'
 import type { RequestHeader } from '../../wire/raft-request.js'
 import type { PutRequest, RequestOp, TxnRequest, WatchCreateRequest } from '../../wire/rpc.js'
@@ -24,11 +24,10 @@ export const ANONYMOUS: Caller = { username: '', authRevision: 0 }
 export interface GuardedState {
   readonly auth: V3AuthState
   readonly lessor: {
-    keysOf(id: LeaseId, maySkip: MaySkip<string>): Iterable<string>
-    /** Inclusive bounds on the lease's keys; undefined if it has none. */
-    keySpan(id: LeaseId): { readonly first: string; readonly last: string } | undefined
+    hasKeys(id: LeaseId): boolean
+    keysOutside(id: LeaseId, maySkip: MaySkip): Iterable<string>
     readonly attachedKeyCount: number
-    attachedKeys(maySkip: MaySkip<string>): Iterable<string>
+    attachedKeys(maySkip: MaySkip): Iterable<string>
   }
 }
 
@@ -215,29 +214,19 @@ function checkLease(
   id: LeaseId,
   access: AccessType,
 ): ErrorCode | undefined {
-  if (auth.isAdmin(caller.username)) return undefined
-  const span = lessor.keySpan(id)
-  if (span === undefined) return undefined
-  const error = checkIdentity(auth, caller)
-  if (error !== undefined) return error
-  // A lease may have thousands of keys, and usually one range check covers them all.
-  const { username } = caller
-  invariant(
-    span.first <= span.last,
-    'the first key of a lease is not after its last one',
-    () => `lease ${id}: ${JSON.stringify(span)}`,
+  if (auth.isAdmin(caller.username) || !lessor.hasKeys(id)) return undefined
+  return (
+    checkIdentity(auth, caller) ??
+    checkEachKey(auth, caller, access, (maySkip) => lessor.keysOutside(id, maySkip))
   )
-  const around = { start: span.first, end: `${span.last}\0` }
-  if (auth.mayTouchRange(username, around, access)) return undefined
-  return checkEachKey(auth, caller, access, (maySkip) => lessor.keysOf(id, maySkip))
 }
 
-/** Visits only the keys near a gap between the caller's permissions. */
+/** Checks whole ranges of keys, so the cost depends on the gaps in the caller's permissions. */
 function checkEachKey(
   auth: V3AuthState,
   { username }: Caller,
   access: AccessType,
-  keysOf: (maySkip: MaySkip<string>) => Iterable<string>,
+  keysOf: (maySkip: MaySkip) => Iterable<string>,
 ): ErrorCode | undefined {
   const keys = keysOf((start, end) => auth.mayTouchRange(username, { start, end }, access))
   return firstError(keys, (key) =>
@@ -247,7 +236,7 @@ function checkEachKey(
 
 /**
  * A caller who may not revoke a lease must not attach keys to it either. That check can visit all
- * keys of the lease, so a transaction passes the leases that it has checked already.
+ * of the caller's permissions, so a transaction passes the leases that it has checked already.
  */
 function checkPut(
   state: GuardedState,

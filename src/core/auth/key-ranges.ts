@@ -1,5 +1,5 @@
 /** A set of keys as ranges that neither overlap nor touch. Keys are latin1 strings. */
-import { SortedMap } from './sorted-map.js'
+import { SortedMap } from '../../base/collections/sorted-map.js'
 
 /** Sorts after all keys, because no byte is this large. */
 const AFTER_ALL_KEYS = '\u0100'

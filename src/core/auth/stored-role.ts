@@ -1,5 +1,6 @@
 import type { DeferredBytes } from '../../base/bytes/deferred-bytes.js'
 import { latin1FromBytes } from '../../base/bytes/latin1.js'
+import { SortedMap } from '../../base/collections/sorted-map.js'
 import { invariant } from '../../base/invariant.js'
 import { type Permission, Role } from '../../wire/mvccpb.js'
 import {
@@ -9,7 +10,6 @@ import {
   isSameRange,
   type RangeBytes,
 } from './permissions.js'
-import { SortedMap } from './sorted-map.js'
 
 const encodedBytesOf = (permission: Permission): number =>
   Role.encode({ keyPermission: [permission] }).length
@@ -33,7 +33,7 @@ export class StoredRole {
 
   /** A copy. Cost: all permissions. */
   get permissions(): readonly Permission[] {
-    return [...this.#byKey.values()].flat()
+    return this.#byKey.values().flat()
   }
 
   /** Computed on first use, and cached until the role loses a permission. */

@@ -1,4 +1,4 @@
-import { LargeMap, type MaySkip } from '../../base/collections/large-map.js'
+import { type MaySkip, SortedMap } from '../../base/collections/sorted-map.js'
 import type { LeaseId } from '../../base/ids.js'
 import { invariant } from '../../base/invariant.js'
 import { NOT_IN_HEAP } from './lease-heap.js'
@@ -20,10 +20,7 @@ export class Lease {
    */
   remainingTtl: number
   /** The attached keys. Most leases have none or one, which needs no map. */
-  #keys: LargeMap<string, true> | string | undefined = undefined
-  /** Inclusive bounds on all keys attached since the lease last had none. */
-  firstKey = ''
-  lastKey = ''
+  #keys: SortedMap<true> | string | undefined = undefined
   /** Expiry on the monotonic clock, in ms; FOREVER unless this member is the leader. */
   expiryMs = FOREVER
   /** A checkpoint was proposed but not yet applied. The lease may be renewed meanwhile. */
@@ -45,45 +42,35 @@ export class Lease {
     return this.#keys !== undefined
   }
 
-  /** The attached keys, in no particular order. `maySkip` as in `LargeMap.keys`. */
-  keys(maySkip?: MaySkip<string>): Iterable<string> {
+  /** The attached keys; it may omit those that `maySkip` covers. */
+  keysOutside(maySkip: MaySkip): Iterable<string> {
     const keys = this.#keys
-    return typeof keys === 'string' ? [keys] : (keys?.keys(maySkip) ?? [])
-  }
-
-  /** A copy of the attached keys, in no particular order. */
-  keyArray(): string[] {
-    const keys = this.#keys
-    return typeof keys === 'string' ? [keys] : (keys?.keyArray() ?? [])
+    return typeof keys === 'string' ? [keys] : (keys?.keysOutside(maySkip) ?? [])
   }
 
   /** The attached keys in ascending order, in chunks. Keys may be removed meanwhile. */
-  sortedKeyChunks(): Iterable<readonly string[]> {
+  keyChunks(): Iterable<readonly string[]> {
     const keys = this.#keys
-    return typeof keys === 'string' ? [[keys]] : (keys?.sortedKeyChunks() ?? [])
+    return typeof keys === 'string' ? [[keys]] : (keys?.keyChunks() ?? [])
   }
 
   /** Adds a key that is not attached yet. */
   addKey(key: string): void {
     if (this.#keys === undefined) {
       this.#keys = key
-      this.firstKey = key
-      this.lastKey = key
       return
     }
     if (typeof this.#keys === 'string') {
       const only = this.#keys
-      this.#keys = new LargeMap()
+      this.#keys = new SortedMap()
       this.#keys.set(only, true)
     }
     this.#keys.set(key, true)
-    if (key < this.firstKey) this.firstKey = key
-    else if (key > this.lastKey) this.lastKey = key
   }
 
   removeKey(key: string): void {
     const keys = this.#keys
-    const wasAttached = typeof keys === 'object' ? keys.delete(key) : keys === key
+    const wasAttached = typeof keys === 'object' ? keys.delete(key) === true : keys === key
     invariant(wasAttached, 'an attached key is among the keys of its lease')
     if (typeof keys !== 'object' || keys.size === 0) this.#keys = undefined
   }

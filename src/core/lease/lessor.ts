@@ -1,4 +1,5 @@
-import { LargeMap, type MaySkip } from '../../base/collections/large-map.js'
+import { LargeMap } from '../../base/collections/large-map.js'
+import { type MaySkip, SortedMap } from '../../base/collections/sorted-map.js'
 import type { ErrorCode } from '../../base/errors.js'
 import { type LeaseId, NO_LEASE } from '../../base/ids.js'
 import { invariant } from '../../base/invariant.js'
@@ -66,7 +67,7 @@ interface TimeToLive {
 export class Lessor {
   readonly #minimumTtl: number
   readonly #leases = new LargeMap<LeaseId, Lease>()
-  readonly #leaseOfKey = new LargeMap<string, Lease>()
+  readonly #leaseOfKey = new SortedMap<Lease>()
   readonly #deadlines: LeaseDeadlines
   #isPrimary = false
   #grantedCount = 0
@@ -147,7 +148,7 @@ export class Lessor {
   revoke(id: LeaseId): boolean {
     const lease = this.#leases.get(id)
     if (lease === undefined) return false
-    for (const key of lease.keys()) this.#leaseOfKey.delete(key)
+    for (const keys of lease.keyChunks()) this.detach(keys)
     this.#leases.delete(id)
     this.#deadlines.remove(lease)
     this.#revokedCount++
@@ -182,8 +183,6 @@ export class Lessor {
 
   /** The lease that a key is attached to; 0n = none. */
   leaseOf(key: string): LeaseId {
-    // Avoid hashing thousands of keys for lookups in an empty map.
-    if (this.#leaseOfKey.size === 0) return NO_LEASE
     return this.#leaseOfKey.get(key)?.id ?? NO_LEASE
   }
 
@@ -195,43 +194,38 @@ export class Lessor {
   attach(id: LeaseId, key: string): void {
     const lease = this.#leases.get(id)
     if (lease === undefined) return
-    const before = this.#leaseOfKey.get(key)
+    const before = this.#leaseOfKey.set(key, lease)
     if (before === lease) return
     before?.removeKey(key)
     lease.addKey(key)
-    this.#leaseOfKey.set(key, lease)
   }
 
   /** Detaches keys from their leases, if they have any. */
   detach(keys: readonly string[]): void {
     if (this.#leaseOfKey.size === 0) return
-    for (const key of keys) {
-      const lease = this.#leaseOfKey.get(key)
-      if (lease === undefined) continue
-      lease.removeKey(key)
-      this.#leaseOfKey.delete(key)
-    }
+    for (const key of keys) this.#leaseOfKey.delete(key)?.removeKey(key)
   }
 
-  /** Keys attached to the lease, in no particular order; none if there is no such lease. */
-  keysOf(id: LeaseId, maySkip?: MaySkip<string>): Iterable<string> {
-    return this.#leases.get(id)?.keys(maySkip) ?? []
+  hasKeys(id: LeaseId): boolean {
+    return this.#leases.get(id)?.hasKeys === true
   }
 
-  /** A copy of the same keys, which takes a few milliseconds per million. */
-  keyArrayOf(id: LeaseId): string[] {
-    return this.#leases.get(id)?.keyArray() ?? []
+  /**
+   * A copy of the lease's keys in ascending order; none if there is no such lease. It takes a few
+   * milliseconds per million.
+   */
+  keysOf(id: LeaseId): string[] {
+    return ([] as string[]).concat(...this.keyChunksOf(id))
   }
 
-  /** The same keys in ascending order, in chunks. They may be detached meanwhile. */
-  sortedKeysOf(id: LeaseId): Iterable<readonly string[]> {
-    return this.#leases.get(id)?.sortedKeyChunks() ?? []
+  /** The same keys in chunks. They may be detached meanwhile. */
+  keyChunksOf(id: LeaseId): Iterable<readonly string[]> {
+    return this.#leases.get(id)?.keyChunks() ?? []
   }
 
-  /** Inclusive bounds on the attached keys; undefined if there are none. */
-  keySpan(id: LeaseId): Readonly<{ first: string; last: string }> | undefined {
-    const lease = this.#leases.get(id)
-    return lease?.hasKeys === true ? { first: lease.firstKey, last: lease.lastKey } : undefined
+  /** The same keys; it may omit those that `maySkip` covers. */
+  keysOutside(id: LeaseId, maySkip: MaySkip): Iterable<string> {
+    return this.#leases.get(id)?.keysOutside(maySkip) ?? []
   }
 
   /** undefined when there is no such lease. */
@@ -242,9 +236,9 @@ export class Lessor {
     return { grantedTtl: lease.ttl, remaining: remaining === 0 ? 0 : remaining }
   }
 
-  /** The keys of all leases, in no particular order. */
-  attachedKeys(maySkip: MaySkip<string>): Iterable<string> {
-    return this.#leaseOfKey.keys(maySkip)
+  /** The keys of all leases, without those that `maySkip` covers. */
+  attachedKeys(maySkip: MaySkip): Iterable<string> {
+    return this.#leaseOfKey.keysOutside(maySkip)
   }
 
   /** The leases that exist now, ordered by expiry and then by id (on a follower, only by id). */

@@ -71,7 +71,10 @@ export class IntervalMap<T> {
 
   /** Whether any item covers the key. */
   matches(key: string): boolean {
-    return this.#exact.has(key) || (this.#root !== undefined && isStabbed(this.#root, key))
+    return (
+      (this.#exact.size > 0 && this.#exact.has(key)) ||
+      (this.#root !== undefined && isStabbed(this.#root, key))
+    )
   }
 
   #addExact(key: string, item: T): boolean {

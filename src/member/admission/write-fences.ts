@@ -3,10 +3,7 @@ import { openEntry } from '../../wire/raft-envelope.js'
 import type { CurrentState } from '../current-state.js'
 import type { MemberOptions } from '../member-options.js'
 import type { PendingProposals, Proposal } from '../raft/pending-proposals.js'
-import { conflicts, type Footprint, footprintOf } from './write-footprint.js'
-
-/** A write that would need more range comparisons than this is assumed to conflict. */
-const COMPARISONS_MAX = 50_000
+import { COMPARISONS_MAX, conflicts, type Footprint, footprintOf } from './write-footprint.js'
 
 /** A cancelled write that may still be on its way to the leader. */
 interface ForwardedWrite {
@@ -93,7 +90,7 @@ export class WriteFences {
 
   #footprintOf({ data, v3 }: Proposal): Footprint {
     const { lessor } = this.#options.current.state
-    return footprintOf(v3 ?? openEntry(data), (id) => [...lessor.keysOf(id)])
+    return footprintOf(v3 ?? openEntry(data), (id) => lessor.keysOf(id))
   }
 
   #add(connection: string, write: ForwardedWrite): void {

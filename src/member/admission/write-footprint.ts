@@ -14,6 +14,9 @@ interface Access {
 /** The keys and leases that a request may read or write. */
 export type Footprint = readonly Access[]
 
+/** A write that would need more range comparisons than this is assumed to conflict. */
+export const COMPARISONS_MAX = 50_000
+
 const EVERYTHING: Footprint = [{ start: 'k', end: 'm', isWrite: true }]
 
 /** Whether the order of two requests can matter. Compares every pair of their accesses. */
@@ -42,8 +45,11 @@ export function footprintOf(
     case 'leaseGrant':
       return [ofName(`l${entry.request.ID}`, true)]
     case 'leaseRevoke': {
-      const keys = attachedKeys(leaseId(entry.request.ID)).map((key) => ofName(`k${key}`, true))
-      return [ofName(`l${entry.request.ID}`, true), ...keys]
+      const keys = attachedKeys(leaseId(entry.request.ID))
+      if (keys.length >= COMPARISONS_MAX) return EVERYTHING
+      return [`l${entry.request.ID}`, ...keys.map((key) => `k${key}`)].map((name) =>
+        ofName(name, true),
+      )
     }
     case 'alarm':
       return entry.request.action === 'GET' ? [] : EVERYTHING

@@ -28,14 +28,6 @@ test.each([
       expect(new Map(map)).toEqual(model)
       expect(map.valueArray()).toEqual([...map.values()])
       expect([...map.values()]).toEqual([...map.keys()].map((key) => model.get(key)))
-      expect(map.keyArray()).toEqual([...map.keys()])
-      const [low, high] = [keyOf(12), keyOf(33)]
-      const isOutside = (key: string | bigint) => key < low || key >= high
-      const unskipped = [...map.keys((start, end) => start >= low && end <= high)]
-      expect(unskipped.filter(isOutside)).toEqual(map.keyArray().filter(isOutside))
-      const chunks = [...map.sortedKeyChunks()]
-      expect(chunks.flat()).toEqual([...model.keys()].sort((a, b) => (a < b ? -1 : 1)))
-      expect(chunks.filter(({ length }) => length === 0 || length > shardEntries)).toEqual([])
     }),
   )
 })

@@ -1,7 +1,9 @@
 // Goal: a user can access exactly the keys that their permissions cover. Method: compare random
 // users, roles and requests with a brute-force checker. AUTH_PAIRS sets the number of cases; a full
 // run uses a million.
+
 import { expect, test } from 'vitest'
+import { type MaySkip, SortedMap } from '../../../src/base/collections/sorted-map.js'
 import { leaseId } from '../../../src/base/ids.js'
 import { authorize, type GuardedRequest } from '../../../src/core/auth/authorize.js'
 import { V3AuthState } from '../../../src/core/auth/v3-auth-state.js'
@@ -175,10 +177,11 @@ test('authorization of random requests matches a brute-force check', () => {
   for (let seed = testSeed(); allowed + denied < PAIRS; seed++) {
     const world = new World(seed)
     const lessor = {
-      keysOf: (id: bigint) => world.leases.get(id) ?? [],
-      keySpan: (id: bigint) => {
-        const [first, ...more] = [...(world.leases.get(id) ?? [])].sort()
-        return first === undefined ? undefined : { first, last: more.at(-1) ?? first }
+      hasKeys: (id: bigint) => (world.leases.get(id)?.length ?? 0) > 0,
+      keysOutside: (id: bigint, maySkip: MaySkip) => {
+        const keys = new SortedMap<true>()
+        for (const key of world.leases.get(id) ?? []) keys.set(key, true)
+        return keys.keysOutside(maySkip)
       },
       attachedKeyCount: 0,
       attachedKeys: () => [],

@@ -33,11 +33,8 @@ beforeEach(() => {
   state = {
     auth,
     lessor: {
-      keysOf: () => leased,
-      keySpan: () => {
-        const [first, last = first] = leased
-        return first === undefined || last === undefined ? undefined : { first, last }
-      },
+      hasKeys: () => leased.length > 0,
+      keysOutside: () => leased,
       get attachedKeyCount() {
         return leased.length
       },

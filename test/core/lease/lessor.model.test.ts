@@ -164,13 +164,10 @@ function compare(lessor: Lessor, twins: ReadonlyMap<number, Twin>, nowMs: number
     const remaining = lessor.timeToLive(id, nowMs)?.remaining
     expect(remaining).toBe(Math.trunc((twin.expiryMs - nowMs) / 1_000) + 0)
     const keys = [...twin.keys].sort()
-    expect([...lessor.sortedKeysOf(id)].flat()).toEqual(keys)
-    expect([...lessor.keysOf(id)].sort()).toEqual(keys)
-    const span = lessor.keySpan(id)
-    expect(span === undefined).toBe(keys.length === 0)
-    const isWithin = (key: string): boolean =>
-      span !== undefined && span.first <= key && key <= span.last
-    expect(keys.every(isWithin)).toBe(true)
+    expect([...lessor.keyChunksOf(id)].flat()).toEqual(keys)
+    expect(lessor.keysOf(id)).toEqual(keys)
+    expect([...lessor.keysOutside(id, () => false)]).toEqual(keys)
+    expect(lessor.hasKeys(id)).toBe(keys.length > 0)
   }
 }
 

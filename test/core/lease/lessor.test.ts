@@ -56,16 +56,16 @@ describe('keys', () => {
     lessor.grant(id(2), 60, 0)
     for (const key of ['b', 'a', '\xff', 'B', 'a\0', 'ab']) lessor.attach(id(1), key)
     lessor.attach(id(1), 'a')
-    expect([...lessor.sortedKeysOf(id(1))].flat()).toEqual(['B', 'a', 'a\0', 'ab', 'b', '\xff'])
+    expect([...lessor.keyChunksOf(id(1))].flat()).toEqual(['B', 'a', 'a\0', 'ab', 'b', '\xff'])
     lessor.attach(id(2), 'a')
     expect(lessor.leaseOf('a')).toBe(2n)
-    expect([...lessor.sortedKeysOf(id(2))].flat()).toEqual(['a'])
-    expect([...lessor.sortedKeysOf(id(1))].flat()).not.toContain('a')
+    expect([...lessor.keyChunksOf(id(2))].flat()).toEqual(['a'])
+    expect([...lessor.keyChunksOf(id(1))].flat()).not.toContain('a')
     lessor.detach(['a'])
     lessor.detach(['a'])
     expect([
       lessor.leaseOf('a'),
-      [...lessor.sortedKeysOf(id(2))].flat(),
+      [...lessor.keyChunksOf(id(2))].flat(),
       lessor.attachedKeyCount,
     ]).toEqual([0n, [], 5])
   })
@@ -79,16 +79,16 @@ describe('keys', () => {
     for (const key of 'abcdefghi') lessor.attach(id('ai'.includes(key) ? 2 : 1), key)
     remove(lessor)
     expect([...'abhi'].map((key) => lessor.leaseOf(key))).toEqual([2n, 0n, 0n, 2n])
-    expect([
-      [...lessor.sortedKeysOf(id(1))].flat(),
-      [...lessor.sortedKeysOf(id(2))].flat(),
-    ]).toEqual([[], ['a', 'i']])
+    expect([[...lessor.keyChunksOf(id(1))].flat(), [...lessor.keyChunksOf(id(2))].flat()]).toEqual([
+      [],
+      ['a', 'i'],
+    ])
   })
 
   test('are not attached to an unknown lease', () => {
     const lessor = primary()
     lessor.attach(id(9), 'a')
-    expect([lessor.leaseOf('a'), [...lessor.sortedKeysOf(id(9))].flat()]).toEqual([0n, []])
+    expect([lessor.leaseOf('a'), [...lessor.keyChunksOf(id(9))].flat()]).toEqual([0n, []])
   })
 
   test('are detached when their lease is revoked', () => {
@@ -321,7 +321,7 @@ describe('rows', () => {
     lessor.restore({ ID: id(3), TTL: 1, RemainingTTL: 0 })
     lessor.restore({ ID: id(2), TTL: 100, RemainingTTL: 40 })
     lessor.attach(id(2), 'b')
-    expect([...lessor.sortedKeysOf(id(2))].flat()).toEqual(['b'])
+    expect([...lessor.keyChunksOf(id(2))].flat()).toEqual(['b'])
     expect([lessor.ttlOf(id(3)), lessor.ttlOf(id(4))]).toEqual([2, undefined])
     expect(lessor.rows()).toEqual([
       { ID: 2n, TTL: 100, RemainingTTL: 40 },

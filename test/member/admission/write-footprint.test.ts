@@ -1,7 +1,11 @@
 // Goal: two requests conflict if their order can matter. Method: a table of pairs.
 import { expect, test } from 'vitest'
 import { leaseId } from '../../../src/base/ids.js'
-import { conflicts, footprintOf } from '../../../src/member/admission/write-footprint.js'
+import {
+  COMPARISONS_MAX,
+  conflicts,
+  footprintOf,
+} from '../../../src/member/admission/write-footprint.js'
 import type { EntryRequest, Operation } from '../../../src/wire/raft-envelope.js'
 
 /** The key `attached` is attached to every lease. */
@@ -35,4 +39,10 @@ test.each([
   ['a login and a put', false, of('authenticate', {}), put('a')],
 ])('%s conflict: %s', (_, expected, first, second) => {
   expect([conflicts(first, second), conflicts(second, first)]).toEqual([expected, expected])
+})
+
+test('the footprint of a revoke does not grow beyond the keys that could be compared', () => {
+  const entry = { kind: 'v3', operation: 'leaseRevoke', request: { ID: 1n } } as EntryRequest
+  const footprint = footprintOf(entry, () => new Array<string>(COMPARISONS_MAX).fill('attached'))
+  expect([footprint.length, conflicts(footprint, put('attached'))]).toEqual([1, true])
 })

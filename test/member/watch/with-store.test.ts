@@ -109,7 +109,7 @@ test('a lease revocation is one response of deletions in key order, live and fro
   write((transaction) => transaction.put(utf8.encode('b'), utf8.encode('kept'), NO_LEASE))
   expect([...lessor.keysOf(lease)].sort()).toEqual(['a', 'c'])
   write((transaction) => {
-    for (const keys of lessor.sortedKeysOf(lease)) transaction.deleteKeys(keys)
+    for (const keys of lessor.keyChunksOf(lease)) transaction.deleteKeys(keys)
   })
   expect(lessor.revoke(lease)).toBe(true)
   expect([lessor.attachedKeyCount, lessor.leaseOf('a')]).toEqual([0, NO_LEASE])

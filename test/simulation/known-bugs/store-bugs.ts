@@ -280,8 +280,8 @@ export const STORE_BUGS: readonly KnownBug[] = [
     create: () => ({
       member: (_place, member) => {
         const { lessor } = member.state
-        const keysOf = lessor.sortedKeysOf.bind(lessor)
-        lessor.sortedKeysOf = (id) => [[...keysOf(id)].flat().slice(1)]
+        const keysOf = lessor.keyChunksOf.bind(lessor)
+        lessor.keyChunksOf = (id) => [[...keysOf(id)].flat().slice(1)]
       },
     }),
   },
