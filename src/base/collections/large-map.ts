@@ -8,14 +8,14 @@ const SAMPLE_SIZE = 32
 const NO_BOUNDS: readonly never[] = []
 
 /**
- * A map for as many entries as fit in memory. V8 limits a `Map` to 2^24 entries, deleted ones
+ * A map for as many ids as fit in memory. V8 limits a `Map` to 2^24 entries, deleted ones
  * included, and copies all of them in one step when it grows or shrinks. This map consists of
  * `Map`s of bounded size, each for one range of keys.
  *
  * Iteration is in insertion order until the first split, and then in an order that depends only on
  * the operations so far. Entries may be deleted during an iteration, but not added.
  */
-export class LargeMap<Key extends string | bigint, Value> {
+export class LargeMap<Key extends bigint, Value> {
   /** A change replaces the array, so an iteration keeps its own. Only a sole shard is empty. */
   #shards: readonly Map<Key, Value>[] = [new Map()]
   /** The inclusive lower bound of each shard after the first. */
@@ -62,10 +62,6 @@ export class LargeMap<Key extends string | bigint, Value> {
     this.#size = 0
   }
 
-  *keys(): Generator<Key, void> {
-    for (const shard of this.#shards) yield* shard.keys()
-  }
-
   *values(): Generator<Value, void> {
     for (const shard of this.#shards) yield* shard.values()
   }
@@ -73,10 +69,6 @@ export class LargeMap<Key extends string | bigint, Value> {
   /** The values in the order of `values`, which takes several times as long. */
   valueArray(): Value[] {
     return ([] as Value[]).concat(...this.#shards.map((shard) => [...shard.values()]))
-  }
-
-  *[Symbol.iterator](): Generator<[Key, Value], void> {
-    for (const shard of this.#shards) yield* shard
   }
 
   #shard(index: number): Map<Key, Value> {
@@ -111,4 +103,4 @@ export class LargeMap<Key extends string | bigint, Value> {
   }
 }
 
-const compareKeys = (a: string | bigint, b: string | bigint): number => (a < b ? -1 : 1)
+const compareKeys = (a: bigint, b: bigint): number => (a < b ? -1 : 1)

@@ -3,7 +3,7 @@ import { lowerBound } from './lower-bound.js'
 
 /** A shard with more entries is split. An insertion or a deletion moves half of a shard. */
 const SHARD_ENTRIES_MAX = 255
-/** Shards per chunk of `keyChunks`. */
+/** Shards that one call concatenates. All of them could exceed the limit on arguments. */
 const CHUNK_SHARDS = 32
 
 /** Whether an iteration may omit the keys of [start, end). */
@@ -85,9 +85,24 @@ export class SortedMap<Value> {
     this.#size = 0
   }
 
-  /** In key order. */
-  values(): Value[] {
-    return this.#shards.flatMap(({ values }) => values)
+  /** In key order. The map must not change meanwhile. */
+  *values(): Generator<Value, void> {
+    for (const { values } of this.#shards) yield* values
+  }
+
+  /** The same values, which takes a few milliseconds per million. */
+  valueArray(): Value[] {
+    const chunks: Value[][] = []
+    for (let index = 0; index < this.#shards.length; index += CHUNK_SHARDS) {
+      const shards = this.#shards.slice(index, index + CHUNK_SHARDS)
+      chunks.push(([] as Value[]).concat(...shards.map(({ values }) => values)))
+    }
+    return ([] as Value[]).concat(...chunks)
+  }
+
+  *[Symbol.iterator](): Generator<[string, Value], void> {
+    for (const { keys, values } of this.#shards)
+      for (const [at, key] of keys.entries()) yield [key, values[at] as Value]
   }
 
   /**

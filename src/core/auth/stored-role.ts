@@ -33,7 +33,7 @@ export class StoredRole {
 
   /** A copy. Cost: all permissions. */
   get permissions(): readonly Permission[] {
-    return this.#byKey.values().flat()
+    return this.#byKey.valueArray().flat()
   }
 
   /** Computed on first use, and cached until the role loses a permission. */

@@ -1,5 +1,5 @@
 /** The JSON of a read that may be large, produced in bounded steps from one state of the store. */
-import { LargeMap } from '../../base/collections/large-map.js'
+import { SortedMap } from '../../base/collections/sorted-map.js'
 import { compareGo, Quoter } from '../../base/format/go-json.js'
 import { sortInSlices } from '../../base/scheduling/sliced-sort.js'
 import type { SlicedWork } from '../../base/scheduling/sliced-work.js'
@@ -56,8 +56,8 @@ export class V2Listing implements TreeReader {
   #isEnd = false
   #hasStarted = false
   /** By path. A path belongs to one node in the listed state. */
-  #oldViews: LargeMap<string, V2NodeView> | undefined
-  #oldChildren: LargeMap<string, readonly TreeNode[]> | undefined
+  #oldViews: SortedMap<V2NodeView> | undefined
+  #oldChildren: SortedMap<readonly TreeNode[]> | undefined
   #onRetained: ((bytes: number) => void) | undefined
 
   constructor(tree: Tree, top: TreeNode, etcdIndex: number, options: ListOptions) {
@@ -126,17 +126,18 @@ export class V2Listing implements TreeReader {
   }
 
   beforeChange(node: TreeNode): void {
-    if (!this.#mayList(node) || this.#oldViews?.has(node.path) === true) return
-    this.#oldViews ??= new LargeMap()
+    if (!this.#mayList(node) || this.#oldViews?.get(node.path) !== undefined) return
+    this.#oldViews ??= new SortedMap()
     this.#oldViews.set(node.path, node.view(this.#options.nowMs))
     this.#onRetained?.(NODE_BYTES + node.value.length)
   }
 
   beforeChildrenChange(node: TreeNode, children: () => readonly TreeNode[]): void {
     const isEntered = this.#options.isRecursive || node.path === this.#path
-    if (!isEntered || !this.#mayList(node) || this.#oldChildren?.has(node.path) === true) return
+    if (!isEntered || !this.#mayList(node) || this.#oldChildren?.get(node.path) !== undefined)
+      return
     if (this.#open.some((open) => open.node === node && open.children !== undefined)) return
-    this.#oldChildren ??= new LargeMap()
+    this.#oldChildren ??= new SortedMap()
     this.#oldChildren.set(node.path, children())
     this.#onRetained?.(NODE_BYTES + SLOT_BYTES * children().length)
   }

@@ -1,5 +1,5 @@
 /** A node of the v2 tree: a file or a directory. Changed by the store only. */
-import { LargeMap } from '../../base/collections/large-map.js'
+import { SortedMap } from '../../base/collections/sorted-map.js'
 import { compareGo, isPlainText } from '../../base/format/go-json.js'
 import { invariant } from '../../base/invariant.js'
 import type { V2NodeView } from './event.js'
@@ -11,7 +11,7 @@ export interface Expiry {
   readonly text?: string | undefined
 }
 
-/** A larger directory gets a `LargeMap`, which would add a third to the memory of a small one. */
+/** A larger directory gets a `SortedMap`, which would take more memory for a small one. */
 const MAP_CHILDREN_MAX = 4096
 
 const NANOS_PER_SECOND = 1_000_000_000n
@@ -30,7 +30,7 @@ export class TreeNode {
   /** `undefined` = permanent. */
   expiry: Expiry | undefined
   /** Children by name; `undefined` = this is a file. */
-  children: Map<string, TreeNode> | LargeMap<string, TreeNode> | undefined
+  children: Map<string, TreeNode> | SortedMap<TreeNode> | undefined
   parent: TreeNode | undefined
   /** Index in the TTL heap; -1 = not in it. Only the heap writes this. */
   heapIndex = -1
@@ -76,7 +76,7 @@ export class TreeNode {
   /** A new array of the children. Cost: a few milliseconds for a million. */
   childArray(): TreeNode[] {
     const { children } = this
-    return children instanceof LargeMap ? children.valueArray() : [...(children?.values() ?? [])]
+    return children instanceof SortedMap ? children.valueArray() : [...(children?.values() ?? [])]
   }
 
   /** Hidden nodes are left out of listings; their own path works. */
@@ -175,7 +175,7 @@ export class TreeNode {
   adopt(name: string, child: TreeNode): void {
     invariant(this.children !== undefined, 'only a directory has children')
     if (this.children.size === MAP_CHILDREN_MAX && this.children instanceof Map) {
-      const large = new LargeMap<string, TreeNode>()
+      const large = new SortedMap<TreeNode>()
       for (const [known, node] of this.children) large.set(known, node)
       this.children = large
     }

@@ -33,7 +33,9 @@ test('behaves like a Map, in key order', () => {
       }
       const sorted = [...model.keys()].sort()
       expect([...map.keyChunks()].flat()).toEqual(sorted)
-      expect(map.values()).toEqual(sorted.map((key) => model.get(key)))
+      expect([...map]).toEqual(sorted.map((key) => [key, model.get(key)]))
+      expect(map.valueArray()).toEqual(sorted.map((key) => model.get(key)))
+      expect([...map.values()]).toEqual(map.valueArray())
       const floor = sorted.findLast((key) => key <= low)
       expect(map.floor(low)).toEqual(
         floor === undefined ? floor : { key: floor, value: model.get(floor) },
