@@ -32,3 +32,24 @@ export function runSteps<Result>(
   }
   resume(undefined, undefined)
 }
+
+/**
+ * Starts a procedure alongside the caller. The result waits for its end and throws its failure,
+ * once: running the result again does nothing.
+ */
+export function startSteps(steps: Steps): Steps {
+  let outcome: Readonly<{ failure: Error | undefined }> | undefined
+  let onEnd: (() => void) | undefined
+  runSteps(steps, (failure) => {
+    outcome = { failure }
+    onEnd?.()
+  })
+  function* join(): Steps {
+    if (outcome === undefined)
+      yield (done) => {
+        onEnd = () => done(undefined, undefined)
+      }
+    if (outcome?.failure !== undefined) throw outcome.failure
+  }
+  return join()
+}

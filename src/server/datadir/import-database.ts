@@ -13,7 +13,7 @@ import { copyDatabase } from './copy-database.js'
 const PROGRESS_BYTES_MIN = 64 * 1024 * 1024
 
 /** The member is not running yet, so large syncs delay nothing else. */
-const SYNC_BYTES = 64 * 1024 * 1024
+const SYNC_BYTES = 512 * 1024 * 1024
 
 export interface ImportOptions {
   readonly disk: Disk

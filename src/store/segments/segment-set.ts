@@ -1,6 +1,6 @@
 import { mark } from '../../base/fault-injection/buggify.js'
 import { invariant } from '../../base/invariant.js'
-import type { Steps } from '../../base/scheduling/steps.js'
+import { type Steps, startSteps } from '../../base/scheduling/steps.js'
 import type { NewValue, Row } from '../../core/mvcc/rows.js'
 import type { EngineBatch } from '../../ports/key-value-engine.js'
 import type { SegmentFiles } from '../../ports/segment-files.js'
@@ -111,11 +111,20 @@ export class SegmentSet {
    * next one is requested.
    */
   *append(rows: Iterable<Row<NewValue>>, seals: boolean, isTransient = false): Steps {
-    for (const row of rows) {
-      const writer = this.#openWriter()
-      writer.add(row, isTransient)
-      if (writer.isFull) yield* this.#seal(writer)
-      else if (writer.isWriteDue) yield* writer.write()
+    let sealing: Steps | undefined
+    try {
+      for (const row of rows) {
+        const writer = this.#openWriter()
+        writer.add(row, isTransient)
+        if (writer.isFull) {
+          if (sealing !== undefined) yield* sealing
+          sealing = startSteps(this.#seal(writer))
+          // A bulk load fills the next segment while the disk syncs this one.
+          if (!isTransient) yield* sealing
+        } else if (writer.isWriteDue) yield* writer.write()
+      }
+    } finally {
+      if (sealing !== undefined) yield* sealing
     }
     if (this.#writer === undefined) return
     if (seals) yield* this.#seal(this.#openWriter())

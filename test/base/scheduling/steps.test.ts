@@ -1,6 +1,6 @@
 // Goal: a procedure resumes inside the callback that it waits for. Method: complete the operation by hand.
 import { expect, test, vi } from 'vitest'
-import { runSteps, type Steps, wait } from '../../../src/base/scheduling/steps.js'
+import { runSteps, type Steps, startSteps, wait } from '../../../src/base/scheduling/steps.js'
 
 function start(procedure: (read: Steps<number>) => Steps<number>) {
   const [operation, done] = [vi.fn(), vi.fn()]
@@ -36,4 +36,20 @@ test('a procedure can catch the failure of an operation', () => {
   })
   complete(new Error('disk error'))
   expect(outcomes).toEqual([[undefined, -1]])
+})
+
+test.each([true, false])('a started procedure fails its caller; it ends first: %s', (endsFirst) => {
+  const [background, failure] = [vi.fn(), new Error('disk error')]
+  const { complete, outcomes } = start(function* (read) {
+    const started = startSteps(wait(background))
+    const result = yield* read
+    yield* started
+    return result
+  })
+  const ends = [() => background.mock.calls[0]?.[0](failure), () => complete(undefined, 1)]
+  for (const end of endsFirst ? ends : ends.toReversed()) {
+    expect(outcomes).toEqual([])
+    end()
+  }
+  expect(outcomes).toEqual([[failure, undefined]])
 })

@@ -48,3 +48,16 @@ test('rows may be overwritten once the next one is requested, whatever their siz
   await builder.finish()
   expect(await readAndClose(engine)).toEqual(digests(rows))
 })
+
+test.each([1, 2, 5])('a bulk load fails if the sync of its segment %i fails', async (failedId) => {
+  const engines = new SimulatedEngines(defer, undefined, { segmentBytes: 200 })
+  const engine = await openNamed(engines, LIVE)
+  const { segmentFiles } = engine
+  const sync = segmentFiles.sync.bind(segmentFiles)
+  vi.spyOn(segmentFiles, 'sync').mockImplementation((id, done) =>
+    sync(id, (failure) => done(id === failedId ? new Error('disk error') : failure)),
+  )
+  const rows = Array.from({ length: 50 }, (_, at) => putRow(at + 2))
+  const loading = new BackendBuilder(engine).writeRows(rows.values(), Number.POSITIVE_INFINITY)
+  await expect(loading).rejects.toThrow('disk error')
+})
