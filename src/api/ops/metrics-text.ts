@@ -20,7 +20,7 @@ export interface MetricFamily {
 
 /** Labels that vary within one series. They are written after all other labels. */
 const BOUNDS = ['le', 'quantile'] as const
-const isBound = (label: string): boolean => label === 'le' || label === 'quantile'
+const isUnbound = (label: string): boolean => label !== 'le' && label !== 'quantile'
 
 /**
  * Formats a number like the shortest form of Go's `strconv`: with an exponent from 1e6 up and below
@@ -36,37 +36,38 @@ export function goFloat(value: number): string {
 }
 
 const escapeHelp = (text: string): string => text.replace(/\\/g, '\\\\').replace(/\n/g, '\\n')
-const escapeLabel = (text: string): string => escapeHelp(text).replace(/"/g, '\\"')
+const escapeLabel = (text: string): string =>
+  /[\\\n"]/.test(text) ? escapeHelp(text).replace(/"/g, '\\"') : text
 
 const byText = (left: string, right: string): number => (left < right ? -1 : left > right ? 1 : 0)
 
-const namesOf = (labels: Labels): readonly string[] =>
-  Object.keys(labels)
-    .filter((name) => !isBound(name))
-    .sort(byText)
-
-function labelsText(labels: Labels, names: readonly string[]): string {
-  const pairs = names.map((name) => `${name}="${escapeLabel(String(labels[name]))}"`)
-  for (const name of BOUNDS) {
-    const bound = labels[name]
-    if (bound !== undefined)
-      pairs.push(`${name}="${typeof bound === 'number' ? goFloat(bound) : bound}"`)
-  }
-  return pairs.length === 0 ? '' : `{${pairs.join(',')}}`
-}
-
 /** The lines of one family, with the series sorted by label values. */
 function familyText({ name, help, type, values }: MetricFamily): string {
-  const series = new Map<string, string[]>()
-  for (const { metricName = name, labels, value } of values) {
-    const names = namesOf(labels)
-    const key = names.map((label) => String(labels[label])).join('\0')
-    const lines = series.get(key) ?? []
-    if (lines.length === 0) series.set(key, lines)
-    lines.push(`${metricName}${labelsText(labels, names)} ${goFloat(value)}\n`)
-  }
-  const lines = [...series].sort(([left], [right]) => byText(left, right)).flatMap(([, own]) => own)
-  return `# HELP ${name} ${escapeHelp(help)}\n# TYPE ${name} ${type}\n${lines.join('')}`
+  let names: readonly string[] = []
+  const lines = values.map(({ metricName = name, labels, value }) => {
+    // The samples of a family rarely differ in their label names.
+    if (!hasNames(labels, names)) names = Object.keys(labels).filter(isUnbound).sort(byText)
+    let [key, pairs] = ['', '']
+    for (const label of names) {
+      key += `${labels[label]}\0`
+      pairs += `${pairs && ','}${label}="${escapeLabel(String(labels[label]))}"`
+    }
+    for (const label of BOUNDS) {
+      const bound = labels[label]
+      if (bound === undefined) continue
+      pairs += `${pairs && ','}${label}="${typeof bound === 'number' ? goFloat(bound) : bound}"`
+    }
+    return { key, text: `${metricName}${pairs && `{${pairs}}`} ${goFloat(value)}\n` }
+  })
+  lines.sort((left, right) => byText(left.key, right.key))
+  const body = lines.map(({ text }) => text).join('')
+  return `# HELP ${name} ${escapeHelp(help)}\n# TYPE ${name} ${type}\n${body}`
+}
+
+function hasNames(labels: Labels, names: readonly string[]): boolean {
+  let count = 0
+  for (const label in labels) if (isUnbound(label)) count += names.includes(label) ? 1 : Number.NaN
+  return count === names.length
 }
 
 /** All families that have a sample, sorted by name. */
