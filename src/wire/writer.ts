@@ -14,6 +14,8 @@ const UTF8_BYTES_MAX = 3
 
 /** Larger buffers are released after use instead of being kept for the next message. */
 const KEPT_BYTES_MAX = 1 << 20
+/** Capacity for the small fields after a large one, which would otherwise double the buffer. */
+const SPARE_BYTES = 64
 
 /**
  * A growing output buffer to which messages are appended. `take` returns a copy of the bytes and
@@ -34,7 +36,7 @@ export class Writer {
   reserve(bytes: number): void {
     const needed = this.position + bytes
     if (needed <= this.buffer.length) return
-    const grown = new Uint8Array(Math.max(needed, this.buffer.length * 2))
+    const grown = new Uint8Array(Math.max(needed + SPARE_BYTES, this.buffer.length * 2))
     grown.set(this.buffer.subarray(0, this.position))
     this.buffer = grown
   }

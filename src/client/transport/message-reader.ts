@@ -3,22 +3,19 @@ import { ClientError } from '../client-error.js'
 
 /** The gRPC message prefix: one byte for the compressed flag, and four for the length. */
 const PREFIX_BYTES = 5
+/** A larger message is cheaper to send as a part of its own than to copy. */
+const COPIED_BYTES_MAX = 16 * 1024
 const NO_BYTES = new Uint8Array(0)
 
-/** A message with its prefix, as it is sent. */
-export function framed(message: Uint8Array): Buffer {
-  const frame = Buffer.allocUnsafe(PREFIX_BYTES + message.length)
-  frame[0] = 0
+/** A message with its prefix, as it is sent. A large message must not change afterwards. */
+export function framed(message: Uint8Array, isCompressed = false): readonly Uint8Array[] {
+  const isCopied = message.length <= COPIED_BYTES_MAX
+  const frame = Buffer.allocUnsafe(PREFIX_BYTES + (isCopied ? message.length : 0))
+  frame[0] = isCompressed ? 1 : 0
   frame.writeUInt32BE(message.length, 1)
+  if (!isCopied) return [frame, message]
   frame.set(message, PREFIX_BYTES)
-  return frame
-}
-
-/** Like `framed`, for a compressed message. */
-export function framedCompressed(message: Uint8Array): Buffer {
-  const frame = framed(message)
-  frame[0] = 1
-  return frame
+  return [frame]
 }
 
 /**

@@ -4,7 +4,7 @@ import { ERROR } from '../../net/http2/protocol.js'
 import type { GrpcStatus } from '../../ports/rpc.js'
 import { ClientError, type ClientFailure } from '../client-error.js'
 import { type Deadline, onDeadline } from '../deadline.js'
-import { framed, framedCompressed, MessageReader } from './message-reader.js'
+import { framed, MessageReader } from './message-reader.js'
 
 /** Unread bytes at which the stream applies backpressure to the server. */
 const UNREAD_BYTES_MAX = 1 << 20
@@ -102,8 +102,7 @@ export class NetworkCall implements ResponseConsumer {
 
   /** Sends the last message, if any, and half-closes the stream. */
   finish(message?: Uint8Array, isCompressed = false): void {
-    const frame = isCompressed ? framedCompressed : framed
-    this.#stream.finish(message && frame(message))
+    this.#stream.finish(message && framed(message, isCompressed))
   }
 
   /** The next message of the server; undefined after the last. Rejects when the call failed. */

@@ -1,8 +1,9 @@
 import { expect, test } from 'vitest'
 import { framed, MessageReader } from '../../../src/client/transport/message-reader.js'
 
+const frameOf = (message: Uint8Array) => Buffer.concat(framed(message))
 const messages = [Buffer.from('first'), Buffer.alloc(0), Buffer.alloc(3000, 7), Buffer.from('last')]
-const whole = Buffer.concat(messages.map(framed))
+const whole = Buffer.concat(messages.map(frameOf))
 
 test.each([
   1,
@@ -21,17 +22,17 @@ test.each([
 })
 
 test('a message does not retain its input buffer', () => {
-  const [message] = new MessageReader(10).push(framed(Buffer.from('ab')))
+  const [message] = new MessageReader(10).push(frameOf(Buffer.from('ab')))
   expect(message?.buffer.byteLength).toBe(2)
 })
 
 test('an oversized message is rejected before its body is read', () => {
-  const read = () => new MessageReader(4).push(framed(Buffer.from('12345')).subarray(0, 5))
+  const read = () => new MessageReader(4).push(frameOf(Buffer.from('12345')).subarray(0, 5))
   expect(read).toThrow('grpc: received message larger than max (5 vs. 4)')
 })
 
 test('a compressed message is rejected', () => {
-  const frame = framed(Buffer.from('x'))
+  const frame = frameOf(Buffer.from('x'))
   frame[0] = 1
   expect(() => new MessageReader(4).push(frame)).toThrow('the server sent a compressed message')
 })

@@ -14,12 +14,13 @@ export function requestBlock(
   pseudo: Readonly<Record<`:${string}`, string>>,
   fields: Readonly<Record<string, string>>,
 ): Uint8Array {
-  const regular = Object.entries(fields).flatMap(([name, value]) => [name.toLowerCase(), value])
+  const regular: string[] = []
+  for (const [name, value] of Object.entries(fields)) regular.push(name.toLowerCase(), value)
   if (!areRegularFields(regular) || regular.some((text) => NOT_LATIN1.test(text)))
     throw new Error('metadata has a character that no header can have')
-  for (const [name, value] of Object.entries(pseudo)) writeField(writer, name, value)
+  for (const [name, value] of Object.entries(pseudo)) writeField(writer, name, value, 'verbatim')
   for (let at = 0; at < regular.length; at += 2) {
-    writeField(writer, regular[at] ?? '', regular[at + 1] ?? '')
+    writeField(writer, regular[at] ?? '', regular[at + 1] ?? '', 'verbatim')
   }
   return writer.take()
 }

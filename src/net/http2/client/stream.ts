@@ -32,7 +32,7 @@ export class ClientStream implements StreamConsumer {
   readonly #host: ClientStreamHost
   readonly #consumer: ResponseConsumer
   #sent: Http2Stream | undefined
-  #buffered: Uint8Array[] = []
+  #buffered: (readonly Uint8Array[])[] = []
   #isFinished = false
   #isClosed = false
 
@@ -54,26 +54,25 @@ export class ClientStream implements StreamConsumer {
   /** The session has opened the stream. */
   begin(stream: Http2Stream): void {
     this.#sent = stream
-    const last = this.#isFinished ? this.#buffered.splice(-1) : undefined
-    for (const chunk of this.#buffered) stream.sendParts([chunk])
+    const last = this.#isFinished ? (this.#buffered.pop() ?? []) : undefined
+    for (const parts of this.#buffered) stream.sendParts(parts)
     if (last !== undefined) stream.sendLast(last)
     this.#buffered = []
   }
 
-  /** Sends a chunk of the body, which must not be modified afterwards. */
-  send(bytes: Uint8Array): void {
+  /** Sends parts of the body, which must not be modified afterwards. */
+  send(parts: readonly Uint8Array[]): void {
     if (this.#isClosed || this.#isFinished) return
-    if (this.#sent === undefined) this.#buffered.push(bytes)
-    else this.#sent.sendParts([bytes])
+    if (this.#sent === undefined) this.#buffered.push(parts)
+    else this.#sent.sendParts(parts)
   }
 
-  /** Ends the body, optionally with a last chunk. */
-  finish(bytes?: Uint8Array): void {
+  /** Ends the body, optionally with its last parts. */
+  finish(parts: readonly Uint8Array[] = []): void {
     if (this.#isClosed || this.#isFinished) return
     this.#isFinished = true
-    const parts = bytes === undefined ? [] : [bytes]
-    if (this.#sent === undefined) for (const part of parts) this.#buffered.push(part)
-    else this.#sent.sendLast(parts)
+    if (this.#sent !== undefined) this.#sent.sendLast(parts)
+    else if (parts.length > 0) this.#buffered.push(parts)
   }
 
   /** Resets the stream. The consumer gets no more callbacks. */

@@ -1,20 +1,19 @@
+import { writeLatin1 } from '../../../base/bytes/latin1.js'
 import type { Writer } from '../../../wire/writer.js'
-import { latin1Bytes } from '../header-text.js'
 import { encodeHuffman, huffmanBytes } from './huffman.js'
 import { STATIC_COUNT, STATIC_NAMES, STATIC_VALUES } from './static-table.js'
 
+/** The first index of each name. The entries with the same name follow it. */
 const indexOfName = new Map<string, number>()
-const indexOfField = new Map<string, number>()
-for (let index = STATIC_COUNT; index >= 1; index--) {
+for (let index = STATIC_COUNT; index >= 1; index--)
   indexOfName.set(STATIC_NAMES[index] ?? '', index)
-  indexOfField.set(`${STATIC_NAMES[index]}\0${STATIC_VALUES[index]}`, index)
-}
 
 /**
  * The representation of a literal field (RFC 7541 6.2): `plain` is without indexing, `indexed` with
- * incremental indexing, and `never` is never indexed.
+ * incremental indexing, and `never` is never indexed. `verbatim` is `plain` without Huffman coding,
+ * which takes a quarter more bytes and a fraction of the time.
  */
-type FieldForm = 'plain' | 'indexed' | 'never'
+type FieldForm = 'plain' | 'verbatim' | 'indexed' | 'never'
 
 /** Appends an integer whose first byte has `flags` above a prefix of `bits` (RFC 7541 5.1). */
 export function writeInteger(writer: Writer, flags: number, bits: number, value: number): void {
@@ -33,15 +32,17 @@ export function writeInteger(writer: Writer, flags: number, bits: number, value:
   writer.buffer[writer.position++] = rest
 }
 
-/** Appends a latin1 string, Huffman-coded if that is shorter. */
-function writeString(writer: Writer, text: string): void {
-  const coded = huffmanBytes(text)
+/** Appends a latin1 string, Huffman-coded if that is shorter and the form allows it. */
+function writeString(writer: Writer, text: string, form: FieldForm): void {
+  const coded = form === 'verbatim' ? text.length : huffmanBytes(text)
   if (coded < text.length) {
     writeInteger(writer, 0x80, 7, coded)
     writer.raw(encodeHuffman(text))
   } else {
     writeInteger(writer, 0, 7, text.length)
-    writer.raw(latin1Bytes(text))
+    writer.reserve(text.length)
+    writeLatin1(text, writer.buffer, writer.position)
+    writer.position += text.length
   }
 }
 
@@ -52,14 +53,14 @@ export function writeField(
   value: string,
   form: FieldForm = 'plain',
 ): void {
-  const whole = indexOfField.get(`${name}\0${value}`)
-  if (whole !== undefined && form !== 'never') {
-    writeInteger(writer, 0x80, 7, whole)
+  const index = indexOfName.get(name) ?? 0
+  for (let at = index; at > 0 && form !== 'never' && STATIC_NAMES[at] === name; at++) {
+    if (STATIC_VALUES[at] !== value) continue
+    writeInteger(writer, 0x80, 7, at)
     return
   }
-  const index = indexOfName.get(name) ?? 0
   if (form === 'indexed') writeInteger(writer, 0x40, 6, index)
   else writeInteger(writer, form === 'never' ? 0x10 : 0, 4, index)
-  if (index === 0) writeString(writer, name)
-  writeString(writer, value)
+  if (index === 0) writeString(writer, name, form)
+  writeString(writer, value, form)
 }

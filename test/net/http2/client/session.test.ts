@@ -109,7 +109,7 @@ function ask(
     onWritable: () => undefined,
     onClosed: finish,
   })
-  stream.finish(body)
+  stream.finish(body && [body])
   return { stream, answer }
 }
 
