@@ -69,18 +69,17 @@ async function fill(client: SimpleClient, keyAt = keyOf, first = 0): Promise<num
   return count
 }
 
-/** Deletes a third of the keys under a watch, compacts, and writes again. */
-async function deleteThird(client: SimpleClient, count: number): Promise<void> {
-  const third = { key: keyOf(0), rangeEnd: keyOf(Math.floor(count / 3)) }
-  const watch = client.rpc.watch(third)
+/** Deletes a range under a watch, compacts, and writes again. */
+async function deleteWatched(client: SimpleClient, range: typeof OLD): Promise<void> {
+  const watch = client.rpc.watch(range)
   await watch.created()
-  const { header, deleted } = await client.rpc.call(METHODS.deleteRange, third)
+  const { header, deleted } = await client.rpc.call(METHODS.deleteRange, range)
   const { value } = await watch[Symbol.asyncIterator]().next()
   if (value?.canceled) expect(value.compactRevision).toBe((header?.revision ?? 0) + 1)
   else expect(value?.events.length).toBe(deleted)
 
   // The compaction must pass the deletion to remove its tombstones.
-  const later = await client.rpc.call(METHODS.deleteRange, { key: third.rangeEnd })
+  const later = await client.rpc.call(METHODS.deleteRange, { key: Buffer.from('last') })
   await client.rpc.call(METHODS.compact, { revision: later.header?.revision, physical: true })
   await until('a write is accepted', () => client.put('key', 'value'), 60_000)
 }
@@ -193,10 +192,21 @@ const why = whyNoMemoryGroup()
 
 describeWith(['daemon'], why === undefined ? 'a full member' : `a full member (${why})`, () => {
   test.skipIf(why !== undefined).for([
-    { name: 'a third of its keys, under a watch', mebibytes: 256, run: deleteThird },
+    {
+      name: 'a third of its keys, under a watch',
+      mebibytes: 256,
+      run: (c, count) =>
+        deleteWatched(c, { key: keyOf(0), rangeEnd: keyOf(Math.floor(count / 3)) }),
+    },
+    {
+      name: 'all short keys, under a watch',
+      mebibytes: 512,
+      keyAt: shortKeyOf,
+      run: (c) => deleteWatched(c, OLD),
+    },
     { name: 'all keys at once', mebibytes: 160, run: (c, count) => deleteAll(c, count, 1) },
     { name: 'all keys in 64 parts', mebibytes: 160, run: (c, count) => deleteAll(c, count, 64) },
-  ])('survives the deletion of $name', async ({ mebibytes, run }) => {
+  ])('survives the deletion of $name', async ({ mebibytes, keyAt, run }) => {
     const group = new MemoryGroup('full', mebibytes * 1024 ** 2)
     onTestFinished(() => group.remove())
     const adapt = async (plan: MemberOptions) => ({ ...plan, environment, within: group.within })
@@ -205,7 +215,7 @@ describeWith(['daemon'], why === undefined ? 'a full member' : `a full member ($
     const client = connect({ endpoints: cluster.endpoints, timeoutMs: 30_000 })
     onTestFinished(() => client.close())
     await client.put('last', 'value')
-    const count = await fill(client)
+    const count = await fill(client, keyAt)
 
     // The client would wait for a killed member to return.
     await Promise.race([run(client, count), cluster.members[0]?.ended()])

@@ -63,10 +63,12 @@ export class CatchUpBatch {
   readonly isZeroCopy: boolean
   /** Maximum memory of one revision's events; see `isOversized`. */
   revisionBytesMax: number
+  /** Whether the events must share the headroom with the deletion that has caused them. */
+  isShortOfMemory = false
   hasLargeRevision = false
   #hasFullGroup = false
   #revisionBytes = 0
-  #revisionMemory = 0
+  #revisionEvents = 0
   #bytes = 0
   #fieldCount = 0
   #lastRevision = 0
@@ -132,7 +134,7 @@ export class CatchUpBatch {
    * must not be sent.
    */
   get isOversized(): boolean {
-    return this.#revisionMemory > this.revisionBytesMax
+    return this.memoryOf(this.#revisionBytes, this.#revisionEvents) > this.revisionBytesMax
   }
 
   /** The work of finding one group's events in the tail. */
@@ -142,7 +144,8 @@ export class CatchUpBatch {
 
   /** Estimates the memory that `count` events of this total size take while they are sent. */
   memoryOf(bytes: number, count: number): number {
-    return bytes + (this.isZeroCopy ? Math.min(bytes, count * EVENT_OVERHEAD_BYTES) : bytes)
+    const copiedBytes = this.isZeroCopy ? Math.min(bytes, count * EVENT_OVERHEAD_BYTES) : bytes
+    return bytes + copiedBytes + (this.isShortOfMemory ? count * EVENT_OBJECT_BYTES : 0)
   }
 
   /**
@@ -170,7 +173,7 @@ export class CatchUpBatch {
         }
         this.#lastRevision = modRevision
         this.#revisionBytes = 0
-        this.#revisionMemory = 0
+        this.#revisionEvents = 0
       }
       if (mustWait?.(shared) === true) return at
       this.#takeOne(shared)
@@ -240,7 +243,7 @@ export class CatchUpBatch {
     if (this.#currentBytes === 0) return
     this.#bytes += this.#currentBytes + EVENT_OBJECT_BYTES
     this.#revisionBytes += this.#currentBytes
-    this.#revisionMemory += this.memoryOf(this.#currentBytes, 1)
+    this.#revisionEvents++
     this.hasLargeRevision ||= this.#revisionBytes >= this.#largeBytes
   }
 }

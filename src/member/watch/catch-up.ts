@@ -312,6 +312,7 @@ export class CatchUp {
     this.#budget.recordGarbage(events.length * EVENT_OVERHEAD_BYTES)
     const resume = (start: number): void => {
       batch.revisionBytesMax = this.#revisionBytesMax
+      batch.isShortOfMemory = this.#budget.isShortOfMemory
       const taken = batch.take(events, nextRevision, mustWait, start)
       if (batch.hasLargeRevision) this.#kept = undefined
       if (taken === true) next()

@@ -121,7 +121,7 @@ test('the watchers of a slow stream share one read of a large revision', () => {
 
 test.each([
   ['large values', 6, 1e6],
-  ['many small events', 20_000, 100],
+  ['many small events', 20_000, 1],
 ])('near the memory limit, a revision of %s cancels its watcher', (_what, count, valueBytes) => {
   const budget = new MemoryBudget(1e6)
   const { hub, commit, settle } = setUp({ budget })
@@ -136,21 +136,6 @@ test.each([
     return client.take().map(({ events }) => events.length)
   })
   expect(counts).toEqual([[0], [count]])
-})
-
-test('near the memory limit, small events need little more memory than their bytes', () => {
-  const budget = new MemoryBudget(1e6)
-  const { hub, commit, settle } = setUp({ budget })
-  commit(...changes(20_000, 'v'))
-  const client = new TestClient(hub)
-  client.create({ key: 'k', end: 'l', prevKv: true })
-  for (let at = 0; at < 10; at++) client.create({ key: keyOf(at) })
-  client.take()
-  budget.setShortOfMemory(true)
-  commit(...changes(20_000, undefined))
-  settle()
-  const counts = client.take().map(({ events }) => events.length)
-  expect(counts).toEqual([20_000, ...Array(10).fill(1)])
 })
 
 test('a revision that does not fit cancels only the watchers that need too much of it', () => {
