@@ -1,4 +1,4 @@
-# docker build -f examples/Dockerfile -t etcd-server:1.2.0 -t etcd-server .
+# docker build -f examples/Dockerfile -t etcd-server:2.0.0 -t etcd-server .
 # For the control plane of a kubeadm cluster, add --target kubeadm (docs/operate/kubeadm.md).
 FROM node:26-slim AS build
 WORKDIR /src
@@ -14,7 +14,7 @@ RUN npm run archive -- --unpacked --out /out --packages ${PACKAGES} \
 FROM debian:13-slim AS programs
 LABEL org.opencontainers.image.title="etcd-server" \
   org.opencontainers.image.description="An etcd-compatible key-value daemon on Node.js" \
-  org.opencontainers.image.version="1.2.0" \
+  org.opencontainers.image.version="2.0.0" \
   org.opencontainers.image.licenses="Apache-2.0"
 COPY --from=build /opt/etcd-server /opt/etcd-server
 RUN for program in etcd etcdctl etcdutl node/bin/node; do ln -s /opt/etcd-server/$program /usr/local/bin/; done \

@@ -1,7 +1,7 @@
 # Three members: docker compose -f examples/docker-compose.yml up
 # A member that loses its volume rejoins automatically.
 x-member: &member
-  image: etcd-server:1.2.0
+  image: etcd-server:2.0.0
   build:
     context: ..
     dockerfile: examples/Dockerfile

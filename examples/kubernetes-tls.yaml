@@ -96,7 +96,7 @@ spec:
                   matchLabels: { app: "etcd" }
       containers:
         - name: etcd
-          image: "etcd-server:1.2.0"
+          image: "etcd-server:2.0.0"
           imagePullPolicy: IfNotPresent
           securityContext:
             allowPrivilegeEscalation: false

@@ -1,5 +1,5 @@
 /** Version of this project, as in package.json. */
-export const PROJECT_VERSION = '1.2.0'
+export const PROJECT_VERSION = '2.0.0'
 
 /**
  * The last line of each program's `--version`. It avoids the words "etcd" and "version", which
