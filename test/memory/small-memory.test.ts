@@ -21,7 +21,7 @@ const VALUE_BYTES = (env.SMALL_MEMORY_VALUE_BYTES ?? '200').split(',').map(Numbe
 const KIND = (env.SMALL_MEMORY_KIND ?? 'ours') as MemberKind
 const RESTART_MS_MAX = 60_000
 
-/** docs/reference/limits.md names it for Node.js 20; later ones set it by themselves. */
+/** As the command `etcd` sets the allocator. */
 const ALLOCATOR = 'MALLOC_MMAP_THRESHOLD_=131072'
 
 const why = whyNoMemoryGroup()
