@@ -30,6 +30,13 @@ steps:
       -right-value
       +wrong-value
 
+  # The page links to these commands.
+  - before: chown -R
+    hosts: each member
+    run: |
+      mkdir -p /var/backups/etcd/old
+      find /var/backups/etcd/ -maxdepth 1 -name 'etcd-*' -exec mv -t /var/backups/etcd/old {} +
+
   # Every member has the right value, and the discarded one is still on disk.
   - after: endpoint hashkv
     hosts: each member

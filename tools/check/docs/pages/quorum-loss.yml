@@ -9,6 +9,12 @@ steps:
   - before: systemctl disable
     hosts: m2 and m3
     run: systemctl kill -s KILL etcd; rm -r /var/lib/etcd/default/member/wal
+  # The page links to these commands.
+  - before: chown -R
+    hosts: each member
+    run: |
+      mkdir -p /var/backups/etcd/old
+      find /var/backups/etcd/ -maxdepth 1 -name 'etcd-*' -exec mv -t /var/backups/etcd/old {} +
   - after: member list
     hosts: m3
     retry: true
