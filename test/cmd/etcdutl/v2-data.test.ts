@@ -199,6 +199,33 @@ test.each([
   expect(await keysIn(`${name}-rescued`)).toEqual(['early'])
 })
 
+test.each([
+  [2, 'its history differs'],
+  [30, 'new'],
+])('a rescue does not drop %d v3 writes since a restore that only the WAL has', async (count, outcome) => {
+  const [name, file] = [`unflushed-${count}`, at(`unflushed-${count}.db`)]
+  await using(`${name}-old`, async (etcd) => {
+    for (let round = 0; round < 20; round++) await etcd.client().put('first', 'old')
+    await save(etcd, `${name}.db`)
+  })
+  await restore(file, name)
+  const writeAndCopy = async (etcd: Etcd) => {
+    for (let round = 0; round < count; round++)
+      await etcd.client().put(round ? 'k' : 'first', 'new')
+    cpSync(at(name), at(`${name}-killed`), { recursive: true })
+  }
+  await using(name, writeAndCopy, { backendBatchInterval: 3_600_000 })
+  const read = async (etcd: Etcd) => (await etcd.client().get('first'))?.value
+  const { error } = await etcdutl(
+    'rescue',
+    at(`${name}-killed`),
+    file,
+    '--data-dir',
+    at(`${name}-rescued`),
+  )
+  expect(error || (await using(`${name}-rescued`, read))).toContain(outcome)
+})
+
 describe('a snapshot as member/snap/db', () => {
   test.each([false, true])('replaces an older v2 store; forced: %s', async (forceNewCluster) => {
     const name = `as-db-${forceNewCluster}`

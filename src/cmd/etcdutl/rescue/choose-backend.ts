@@ -19,7 +19,11 @@ export async function chooseBackend(
   copies.sort((a, b) => b.position.index - a.position.index)
   const reach = log.reachFrom(copies[0]?.position.index ?? 0)
   let best: RepairedBackend | undefined
-  for (const copy of copies.filter(({ position }) => log.reachFrom(position.index) === reach)) {
+  // A backup comes last, because its index may count the entries of a cluster before a restore.
+  const candidates = copies
+    .filter(({ position }) => log.reachFrom(position.index) === reach)
+    .sort((a, b) => Number(backups.includes(a)) - Number(backups.includes(b)))
+  for (const copy of candidates) {
     const repaired = new RepairedBackend(copy)
     for (const donor of copies) if (donor !== copy) await repaired.takeFromBackend(donor)
     await repaired.takeFromWal(log.entries)

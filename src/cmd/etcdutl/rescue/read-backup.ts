@@ -2,6 +2,7 @@ import { join } from 'node:path'
 import { failureText } from '../../../base/failure-text.js'
 import { shellWord } from '../../../base/format/shell-word.js'
 import { CommandFailure } from '../../../cli/command-failure.js'
+import type { Entry } from '../../../wire/raftpb.js'
 import { isEncodedFile } from '../backend/encoded-file.js'
 import type { StoreAccess } from '../backend/file-lock.js'
 import { withTemporaryDirectory } from '../context/temporary-directory.js'
@@ -9,6 +10,7 @@ import { decodeSnapshot } from '../snapshot/encoded-snapshot.js'
 import { verifySnapshotSum } from '../snapshot/snapshot-file.js'
 import { type BackendCopy, surveyBackend } from './backend-copy.js'
 import { boltSource } from './backend-sources.js'
+import { operationsOf, requestOf, writesOf } from './logged-writes.js'
 import { backendOf, isBehind, rowsDiffer } from './one-history.js'
 import type { Survivor } from './survivor.js'
 
@@ -72,5 +74,20 @@ async function contradicts(backup: BackendCopy, survivor: Survivor): Promise<boo
   // The backend of etcd 3.4 does not store the term.
   if (entry !== undefined && term !== 0 && entry.term !== term) return true
   const own = await backendOf(survivor)
-  return isBehind(backup, own) || rowsDiffer(backup, own)
+  return isBehind(backup, own) || lacksWrites(backup, survivor, own) || rowsDiffer(backup, own)
+}
+
+/**
+ * Whether the backup claims to be later than the whole WAL, and yet has no revision for the writes
+ * that only the WAL has. A restored cluster counts its entries from 1 again.
+ */
+function lacksWrites(backup: BackendCopy, { end, entries }: Survivor, own: BackendCopy): boolean {
+  if (backup.position.index <= end.index || own.kind === 'fragments') return false
+  if (
+    Math.max(backup.revision, backup.compaction.scheduled) >
+    Math.max(own.revision, own.compaction.scheduled)
+  )
+    return false
+  const isWrite = (entry: Entry): boolean => writesOf(operationsOf(requestOf(entry))).length > 0
+  return entries.some((entry) => entry.index > own.position.index && isWrite(entry))
 }
