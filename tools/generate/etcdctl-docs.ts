@@ -49,7 +49,7 @@ You can abbreviate a command to any unambiguous prefix: \`etcdctl mem l\` runs \
 
 \`etcdctl del KEY END\` deletes the whole range from \`KEY\` up to \`END\`. As a safeguard, it waits two seconds first unless you pass \`--range\`.
 
-\`etcdctl make-mirror\` copies the existing keys in key order, and then follows their changes. The first copy writes up to \`--max-txn-ops\` keys per transaction, and fewer if the limits of the destination or of a proxy require it. Writes that exceed a [tenant's rate limit](../operate/tenants.md) are retried with backoff. The keys of one transaction share a revision in the destination. With \`--max-txn-ops 1\`, each key gets its own revision, as with etcd's \`etcdctl\`.
+\`etcdctl make-mirror\` copies the existing keys in key order, and then follows their changes. The first copy writes up to \`--max-txn-ops\` keys per transaction, and fewer if the limits of the destination or of a proxy require it. Writes that exceed a [tenant's rate limit](../operate/tenants.md) are retried with backoff, and an overloaded member gets ten seconds to recover. The keys of one transaction share a revision in the destination. With \`--max-txn-ops 1\`, each key gets its own revision, as with etcd's \`etcdctl\`.
 
 \`etcdctl history\` and \`etcdctl restore\` [undo a bad write](../operate/backup-restore.md#recover-deleted-or-overwritten-keys) while the cluster runs.
 

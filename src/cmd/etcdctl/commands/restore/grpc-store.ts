@@ -1,4 +1,5 @@
 /** Connects the restore engine to a cluster's gRPC API. */
+
 import { bytesFromLatin1, latin1FromBytes } from '../../../../base/bytes/latin1.js'
 import { leaseId, revision } from '../../../../base/ids.js'
 import { ClientError } from '../../../../client/client-error.js'
@@ -14,6 +15,7 @@ import {
   type KeyStore,
   kindOfRejection,
 } from '../../../../restore/key-store.js'
+import { isOverload } from '../../../../restore/throttling.js'
 import type { KeyValue } from '../../../../wire/mvccpb.js'
 import {
   Compare,
@@ -87,7 +89,7 @@ export async function grpcStore(session: Session): Promise<KeyStore> {
 }
 
 function kindOf(error: unknown): FailureKind {
-  if (!(error instanceof ClientError)) return 'rejected'
+  if (!(error instanceof ClientError) || isOverload(error)) return 'rejected'
   const isLost = error.status === STATUS.CANCELLED || error.status === STATUS.INTERNAL
   return isLost || isTransient(error) ? 'unknown' : kindOfRejection(error.message)
 }
