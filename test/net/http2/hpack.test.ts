@@ -151,11 +151,22 @@ describe('the dynamic table', () => {
     expect(decoder.tableBytes).toBe(0)
   })
 
+  test('a long verbatim value is Huffman-coded, to fit the limits of proxies', () => {
+    const writer = new Writer()
+    writeField(writer, 'token', 'a'.repeat(9000), 'verbatim')
+    expect(writer.position).toBeLessThan(8192)
+  })
+
   test('matches a reference table for any sequence of fields', () => {
     const field = fc.record({
       name: fc.constantFrom('a', 'bb', 'accept', 'x'.repeat(60)),
       value: fc.string({ unit: fc.constantFrom('a', 'b', 'é', '\u0001', ' '), maxLength: 90 }),
-      form: fc.constantFrom('plain' as const, 'indexed' as const, 'never' as const),
+      form: fc.constantFrom(
+        'plain' as const,
+        'verbatim' as const,
+        'indexed' as const,
+        'never' as const,
+      ),
     })
     fc.assert(
       fc.property(fc.array(field, { maxLength: 40 }), (fields) => {

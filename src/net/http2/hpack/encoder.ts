@@ -8,6 +8,9 @@ const indexOfName = new Map<string, number>()
 for (let index = STATIC_COUNT; index >= 1; index--)
   indexOfName.set(STATIC_NAMES[index] ?? '', index)
 
+/** A longer string is Huffman-coded in any form, because nginx limits the length on the wire. */
+const VERBATIM_LENGTH_MAX = 1024
+
 /**
  * The representation of a literal field (RFC 7541 6.2): `plain` is without indexing, `indexed` with
  * incremental indexing, and `never` is never indexed. `verbatim` is `plain` without Huffman coding,
@@ -34,7 +37,8 @@ export function writeInteger(writer: Writer, flags: number, bits: number, value:
 
 /** Appends a latin1 string, Huffman-coded if that is shorter and the form allows it. */
 function writeString(writer: Writer, text: string, form: FieldForm): void {
-  const coded = form === 'verbatim' ? text.length : huffmanBytes(text)
+  const coded =
+    form === 'verbatim' && text.length <= VERBATIM_LENGTH_MAX ? text.length : huffmanBytes(text)
   if (coded < text.length) {
     writeInteger(writer, 0x80, 7, coded)
     writer.raw(encodeHuffman(text))
