@@ -4,7 +4,7 @@ import { IntervalMap } from '../../core/mvcc/interval-map.js'
 import { EventList } from './event-list.js'
 import { RevisionTail } from './revision-tail.js'
 import type { EventField, SharedEvent } from './shared-event.js'
-import { BATCH_EVENTS_MAX, EVENT_OBJECT_BYTES, EVENT_OVERHEAD_BYTES } from './watch-limits.js'
+import { BATCH_EVENTS_MAX, EVENT_OBJECT_BYTES, overheadOf } from './watch-limits.js'
 import type { Watcher } from './watcher.js'
 
 /**
@@ -67,8 +67,8 @@ export class CatchUpBatch {
   isShortOfMemory = false
   hasLargeRevision = false
   #hasFullGroup = false
-  #revisionBytes = 0
-  #revisionEvents = 0
+  /** The wanted events of the last revision, each in its largest encoding. */
+  readonly #revision = { count: 0, bytes: 0, overheadBytes: 0 }
   #bytes = 0
   #fieldCount = 0
   #lastRevision = 0
@@ -134,7 +134,7 @@ export class CatchUpBatch {
    * must not be sent.
    */
   get isOversized(): boolean {
-    return this.memoryOf(this.#revisionBytes, this.#revisionEvents) > this.revisionBytesMax
+    return this.memoryOf(this.#revision) > this.revisionBytesMax
   }
 
   /** The work of finding one group's events in the tail. */
@@ -142,9 +142,13 @@ export class CatchUpBatch {
     return this.#tail?.scannedCount ?? 0
   }
 
-  /** Estimates the memory that `count` events of this total size take while they are sent. */
-  memoryOf(bytes: number, count: number): number {
-    const copiedBytes = this.isZeroCopy ? Math.min(bytes, count * EVENT_OVERHEAD_BYTES) : bytes
+  /** Estimates the memory that events take while they are sent. */
+  memoryOf({
+    count,
+    bytes,
+    overheadBytes,
+  }: Pick<EventList, 'count' | 'bytes' | 'overheadBytes'>): number {
+    const copiedBytes = this.isZeroCopy ? overheadBytes : bytes
     return bytes + copiedBytes + (this.isShortOfMemory ? count * EVENT_OBJECT_BYTES : 0)
   }
 
@@ -172,8 +176,9 @@ export class CatchUpBatch {
           return false
         }
         this.#lastRevision = modRevision
-        this.#revisionBytes = 0
-        this.#revisionEvents = 0
+        this.#revision.count = 0
+        this.#revision.bytes = 0
+        this.#revision.overheadBytes = 0
       }
       if (mustWait?.(shared) === true) return at
       this.#takeOne(shared)
@@ -242,9 +247,10 @@ export class CatchUpBatch {
     }
     if (this.#currentBytes === 0) return
     this.#bytes += this.#currentBytes + EVENT_OBJECT_BYTES
-    this.#revisionBytes += this.#currentBytes
-    this.#revisionEvents++
-    this.hasLargeRevision ||= this.#revisionBytes >= this.#largeBytes
+    this.#revision.count++
+    this.#revision.bytes += this.#currentBytes
+    this.#revision.overheadBytes += overheadOf(this.#currentBytes)
+    this.hasLargeRevision ||= this.#revision.bytes >= this.#largeBytes
   }
 }
 

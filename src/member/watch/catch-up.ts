@@ -358,8 +358,7 @@ export class CatchUp {
     let revision = 0
     for (const group of batch.groups) {
       yield
-      const { bytes, count } = batch.eventsOf(group)
-      if (2 * batch.memoryOf(bytes, count) <= batch.revisionBytesMax) continue
+      if (2 * batch.memoryOf(batch.eventsOf(group)) <= batch.revisionBytesMax) continue
       for (const watcher of group.watchers) {
         // This watcher's events may fit in a later batch whose streams all send without a copy.
         if (watcher.stream.isZeroCopy && !batch.isZeroCopy) continue

@@ -4,6 +4,7 @@ import { ownedBytes } from '../../base/bytes/owned-bytes.js'
 import { threshold } from '../../base/fault-injection/buggify.js'
 import { Reader } from '../../wire/reader.js'
 import type { EventField } from './shared-event.js'
+import { overheadOf } from './watch-limits.js'
 
 /** Events are concatenated into one part up to this total size and this mean size. */
 const JOINED_BYTES_MAX = 1024 * 1024
@@ -24,6 +25,7 @@ const sharedParts = new WeakMap<Uint8Array, Uint8Array>()
 export class EventList {
   #count = 0
   #bytes = 0
+  #overheadBytes = 0
   /** The first event of each run, and the length of the run. */
   readonly #firsts: EventField[] = []
   readonly #lengths: number[] = []
@@ -41,6 +43,11 @@ export class EventList {
     return this.#bytes
   }
 
+  /** The sum of `overheadOf` for all events. */
+  get overheadBytes(): number {
+    return this.#overheadBytes
+  }
+
   /** The bytes to send. Add no event after reading them. */
   get parts(): readonly Uint8Array[] {
     this.#parts ??= this.#assembleParts()
@@ -49,11 +56,13 @@ export class EventList {
 
   add(field: EventField): void {
     this.#count++
+    this.#overheadBytes += overheadOf(field.length)
     this.#addRun(field, field.length)
   }
 
   addAll(other: EventList): void {
     this.#count += other.#count
+    this.#overheadBytes += other.#overheadBytes
     for (const [at, first] of other.#firsts.entries())
       this.#addRun(first, other.#lengths[at] as number)
   }

@@ -27,6 +27,8 @@ export const RECHECKS_PER_PASS_MAX = 512
 export const REVISIONS_PER_RESPONSE_MAX = 1_000
 /** An allowance for the objects and the garbage of one event. */
 export const EVENT_OVERHEAD_BYTES = 512
+/** That allowance for an event of this size. */
+export const overheadOf = (bytes: number): number => Math.min(bytes, EVENT_OVERHEAD_BYTES)
 /**
  * The heap memory of one event, however small the event is: its buffer view, and its slots in
  * lists.

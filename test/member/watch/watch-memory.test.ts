@@ -138,6 +138,26 @@ test.each([
   expect(counts).toEqual([[0], [count]])
 })
 
+test('a watch of small and large events that fit survives an oversized one', () => {
+  const { hub, commit, settle } = setUp({ budget: new MemoryBudget(1e6) })
+  const large = (prefix: string, count: number, value?: string) =>
+    changes(count, value).map(({ key }) => ({ key: prefix + key, value }))
+  commit(
+    ...changes(9000, 'v'),
+    ...large('l', 6, 'v'.repeat(1e6)),
+    ...large('m', 12, 'v'.repeat(1e6)),
+  )
+  const clients = ['m', 'n'].map((end) => {
+    const client = new TestClient(hub, { isZeroCopy: true })
+    client.create({ key: 'k', end, prevKv: true })
+    client.take()
+    return client
+  })
+  commit(...changes(9000, undefined), ...large('l', 6), ...large('m', 12))
+  settle()
+  expect(clients.map((client) => client.take()[0]?.events.length)).toEqual([9006, 0])
+})
+
 test('a revision that does not fit cancels only the watchers that need too much of it', () => {
   const warn = vi.fn()
   const { hub, commit, settle } = setUp({ budget: new MemoryBudget(1e6), log: { warn } as never })
