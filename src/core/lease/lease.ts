@@ -38,8 +38,8 @@ export class Lease {
     this.remainingTtl = remainingTtl
   }
 
-  get hasKeys(): boolean {
-    return this.#keys !== undefined
+  get keyCount(): number {
+    return typeof this.#keys === 'string' ? 1 : (this.#keys?.size ?? 0)
   }
 
   /** The attached keys; it may omit those that `maySkip` covers. */

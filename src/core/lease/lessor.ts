@@ -206,8 +206,8 @@ export class Lessor {
     for (const key of keys) this.#leaseOfKey.delete(key)?.removeKey(key)
   }
 
-  hasKeys(id: LeaseId): boolean {
-    return this.#leases.get(id)?.hasKeys === true
+  keyCountOf(id: LeaseId): number {
+    return this.#leases.get(id)?.keyCount ?? 0
   }
 
   /**

@@ -6,19 +6,25 @@ import { nextIteration } from '../../platform/timers.js'
 import { encodeForwardedTimeToLive } from '../../wire/lease-lists.js'
 import { type LeaseTimeToLiveRequest, ResponseHeader } from '../../wire/rpc.js'
 
+/** Shorter lists are built concurrently, so that their requests share a quorum round trip. */
+const MANY_KEYS = 10_000
+
+type Leader = Pick<Member, 'leaseTimeToLive' | 'state'>
+
 /** Serves the LeaseTimeToLive requests that followers forward one by one, as etcd's do. */
 export class ForwardedTtls {
-  readonly #member: Pick<Member, 'leaseTimeToLive'>
-  /** A list of keys takes memory that is not reserved, so one list is built at a time. */
+  readonly #member: Leader
+  /** A long list of keys takes memory that is not reserved, so one is built at a time. */
   readonly #listing = new Semaphore(1)
 
-  constructor(member: Pick<Member, 'leaseTimeToLive'>) {
+  constructor(member: Leader) {
     this.#member = member
   }
 
   /** Resolves to the body of the response, or to the reason why there is none. */
   async read(request: LeaseTimeToLiveRequest): Promise<Uint8Array | ErrorCode> {
-    if (!request.keys) return this.#readNow(request)
+    const isLong = request.keys && this.#member.state.lessor.keyCountOf(request.ID) >= MANY_KEYS
+    if (!isLong) return this.#readNow(request)
     await new Promise<void>((start) => this.#listing.acquire('', start))
     return this.#readNow(request).finally(() => this.#listing.release())
   }

@@ -33,7 +33,7 @@ beforeEach(() => {
   state = {
     auth,
     lessor: {
-      hasKeys: () => leased.length > 0,
+      keyCountOf: () => leased.length,
       keysOutside: () => leased,
       get attachedKeyCount() {
         return leased.length
