@@ -70,7 +70,10 @@ async function fill(client: SimpleClient, keyAt = keyOf, first = 0): Promise<num
 }
 
 /** Deletes a range under a watch, compacts, and writes again. */
-async function deleteWatched(client: SimpleClient, range: typeof OLD): Promise<void> {
+async function deleteWatched(
+  client: SimpleClient,
+  range: Readonly<{ key: Buffer; rangeEnd: Buffer }>,
+): Promise<void> {
   const watch = client.rpc.watch(range)
   await watch.created()
   const { header, deleted } = await client.rpc.call(METHODS.deleteRange, range)
@@ -188,10 +191,17 @@ const SETUPS: readonly Setup[] = [
   },
 ]
 
+interface Deletion {
+  readonly name: string
+  readonly mebibytes: number
+  readonly keyAt?: (at: number) => Buffer
+  readonly run: (client: SimpleClient, keyCount: number) => Promise<void>
+}
+
 const why = whyNoMemoryGroup()
 
 describeWith(['daemon'], why === undefined ? 'a full member' : `a full member (${why})`, () => {
-  test.skipIf(why !== undefined).for([
+  test.skipIf(why !== undefined).for<Deletion>([
     {
       name: 'a third of its keys, under a watch',
       mebibytes: 256,

@@ -25,7 +25,7 @@ test.each([
 ])('a buffer of %i bytes is kept: %s', (bytes, isKept) => {
   const pool = new BatchPool(4_000_000)
   const batch = pool.take()
-  batch.out.reserve(bytes)
+  batch.out.buffer = new Uint8Array(bytes)
   const { buffer } = batch.out
   pool.release(batch)
   expect(pool.take().out.buffer === buffer).toBe(isKept)
