@@ -339,6 +339,7 @@ export function assembleMember(options: MemberOptions): MemberParts {
   const leaseTtls = new LeaseTtlReader({
     clock,
     node,
+    scheduler,
     current,
     leadership,
     loop,

@@ -15,17 +15,31 @@ interface ItemEncoding<Item> {
   write(item: Item, writer: Writer): void
 }
 
+/** What a list shares with the other responses. */
+export interface ListResources {
+  readonly budget: MemoryBudget | undefined
+  /** Runs a task later, within the time that all large responses get per event-loop iteration. */
+  readonly defer: (task: () => void) => void
+}
+
 /** A response that ends with a long repeated field, and is encoded as the client reads it. */
 export class ChunkedList<Item> implements ChunkedResponse {
   /** Final once `measure` has ended. */
   length: number
   readonly #encoding: ItemEncoding<Item>
+  readonly #defer: ListResources['defer']
   #start: Uint8Array | undefined
   #items: readonly Item[]
   #at = 0
   #release: (() => void) | undefined
 
-  private constructor(start: Uint8Array, items: readonly Item[], encoding: ItemEncoding<Item>) {
+  private constructor(
+    start: Uint8Array,
+    items: readonly Item[],
+    encoding: ItemEncoding<Item>,
+    defer: ListResources['defer'],
+  ) {
+    this.#defer = defer
     this.#start = start
     this.#items = items
     this.#encoding = encoding
@@ -37,14 +51,14 @@ export class ChunkedList<Item> implements ChunkedResponse {
    * `start` is the encoding of the other fields.
    */
   static maybeCreate<Item>(
-    budget: MemoryBudget | undefined,
+    { budget, defer }: ListResources,
     start: Uint8Array,
     items: readonly Item[],
     encoding: ItemEncoding<Item>,
   ): ChunkedList<Item> | undefined {
     const bytes = items.length * REFERENCE_BYTES + CHUNK_BYTES
     if (budget?.tryReserve('responses', bytes) === false) return undefined
-    const response = new ChunkedList(start, items, encoding)
+    const response = new ChunkedList(start, items, encoding, defer)
     response.#release = () => budget?.release('responses', bytes)
     return response
   }
@@ -59,7 +73,7 @@ export class ChunkedList<Item> implements ChunkedResponse {
   }
 
   next(done: (parts: readonly Uint8Array[] | RpcFailure) => void): void {
-    setImmediate(() => done(this.#nextChunk()))
+    this.#defer(() => done(this.#nextChunk()))
   }
 
   close(): void {

@@ -9,7 +9,7 @@ import { ATTACHED_KEY, LISTED_LEASE } from '../../../wire/lease-lists.js'
 import * as rpc from '../../../wire/rpc.js'
 import { checkPermission, clientOf } from '../auth/permission-checks.js'
 import { failureOf, failureOfThrown, type ServiceContext } from '../method.js'
-import { ChunkedList } from './chunked-list.js'
+import { ChunkedList, type ListResources } from './chunked-list.js'
 
 /** A list with more items, or with more bytes of keys, is encoded as the client reads it. */
 const WHOLE_ITEMS_MAX = 1000
@@ -60,12 +60,12 @@ export class LeaseLists {
       return
     }
     const start = rpc.LeaseTimeToLiveResponse.encode(fields)
-    const list = ChunkedList.maybeCreate(this.#context.memoryBudget, start, keys, ATTACHED_KEY)
+    const list = ChunkedList.maybeCreate(this.#resourcesOf(call), start, keys, ATTACHED_KEY)
     this.#run(call, send(call, list, check))
   }
 
   *#listLeases(call: LeasesCall): SlicedWork<void> {
-    const { member, memoryBudget } = this.#context
+    const { member } = this.#context
     if (call.isCancelled) return
     // The leases are newer than the check before the handler.
     const refusal = member.isServing
@@ -77,16 +77,19 @@ export class LeaseLists {
     }
     const start = rpc.LeaseLeasesResponse.encode({ header: member.header(member.currentRevision) })
     const ids = yield* member.leaseIds()
-    const list = ChunkedList.maybeCreate(memoryBudget, start, ids, LISTED_LEASE)
+    const list = ChunkedList.maybeCreate(this.#resourcesOf(call), start, ids, LISTED_LEASE)
     yield* send(call, list, () => undefined)
+  }
+
+  #resourcesOf(call: UnaryCall<never>): ListResources {
+    const { memoryBudget: budget, responseBudget } = this.#context
+    const client = clientOf(this.#context, call)
+    return { budget, defer: (task) => responseBudget.scheduler.add(task, client) }
   }
 
   /** Runs the first slice now, and the others in the response scheduler until the call ends. */
   #run(call: UnaryCall<never>, work: SlicedWork<void>, onEnd?: () => void): void {
-    const client = clientOf(this.#context, call)
-    const defer = (task: () => void): void =>
-      this.#context.responseBudget.scheduler.add(task, client)
-    runInSlices(untilCancelled(call, work), defer, (failure) => {
+    runInSlices(untilCancelled(call, work), this.#resourcesOf(call).defer, (failure) => {
       onEnd?.()
       if (failure === undefined) return
       call.fail(failureOfThrown(failure))
