@@ -339,7 +339,6 @@ export function assembleMember(options: MemberOptions): MemberParts {
   const leaseTtls = new LeaseTtlReader({
     clock,
     node,
-    scheduler,
     current,
     leadership,
     loop,

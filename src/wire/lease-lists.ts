@@ -47,7 +47,7 @@ export const LISTED_LEASE = {
 /** Encodes the body for `/leases/internal`: a message whose only field is this response. */
 export function* encodeForwardedTimeToLive(
   fields: Omit<Encodable<typeof LeaseTimeToLiveResponse>, 'keys'>,
-  keys: readonly string[],
+  keys: Iterable<string>,
 ): SlicedWork<Uint8Array> {
   const start = LeaseTimeToLiveResponse.encode(fields)
   let bytes = start.length

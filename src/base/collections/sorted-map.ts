@@ -1,5 +1,6 @@
 import { threshold } from '../fault-injection/buggify.js'
 import { lowerBound } from './lower-bound.js'
+import type { Sequence } from './sequence.js'
 
 /** A shard with more entries is split. An insertion or a deletion moves half of a shard. */
 const SHARD_ENTRIES_MAX = 255
@@ -12,6 +13,8 @@ export type MaySkip = (start: string, end: string) => boolean
 interface Shard<Value> {
   keys: string[]
   values: Value[]
+  /** Whether a snapshot refers to `keys`, which must then be copied before a change. */
+  isShared: boolean
 }
 
 /**
@@ -20,7 +23,7 @@ interface Shard<Value> {
  */
 export class SortedMap<Value> {
   /** Only a sole shard is empty. */
-  #shards: Shard<Value>[] = [{ keys: [], values: [] }]
+  #shards: Shard<Value>[] = [{ keys: [], values: [], isShared: false }]
   /** The inclusive upper bound of each shard before the last. */
   #bounds: string[] = []
   #size = 0
@@ -49,7 +52,7 @@ export class SortedMap<Value> {
   /** Returns the value that it replaced. */
   set(key: string, value: Value): Value | undefined {
     const index = lowerBound(this.#bounds, key)
-    const { keys, values } = this.#shard(index)
+    const { keys, values } = this.#ownShard(index)
     const at = lowerBound(keys, key)
     if (keys[at] === key) {
       const before = values[at]
@@ -66,7 +69,7 @@ export class SortedMap<Value> {
   /** Returns the value that it removed. */
   delete(key: string): Value | undefined {
     const index = lowerBound(this.#bounds, key)
-    const { keys, values } = this.#shard(index)
+    const { keys, values } = this.#ownShard(index)
     const at = lowerBound(keys, key)
     if (keys[at] !== key) return undefined
     keys.splice(at, 1)
@@ -80,7 +83,7 @@ export class SortedMap<Value> {
   }
 
   clear(): void {
-    this.#shards = [{ keys: [], values: [] }]
+    this.#shards = [{ keys: [], values: [], isShared: false }]
     this.#bounds = []
     this.#size = 0
   }
@@ -139,6 +142,25 @@ export class SortedMap<Value> {
     }
   }
 
+  /** The current keys in ascending order. It copies no key: a shard is copied when it changes. */
+  keySnapshot(): Sequence<string> {
+    for (const shard of this.#shards) shard.isShared = true
+    const lists = this.#shards.map(({ keys }) => keys)
+    return {
+      length: this.#size,
+      *[Symbol.iterator]() {
+        for (const keys of lists) yield* keys
+      },
+    }
+  }
+
+  #ownShard(index: number): Shard<Value> {
+    const shard = this.#shard(index)
+    if (shard.isShared) shard.keys = shard.keys.slice()
+    shard.isShared = false
+    return shard
+  }
+
   #shard(index: number): Shard<Value> {
     return this.#shards[index] as Shard<Value>
   }
@@ -147,8 +169,8 @@ export class SortedMap<Value> {
   #split(index: number): void {
     const { keys, values } = this.#shard(index)
     const cut = keys.length >>> 1
-    const lower = { keys: keys.slice(0, cut), values: values.slice(0, cut) }
-    const upper = { keys: keys.slice(cut), values: values.slice(cut) }
+    const lower = { keys: keys.slice(0, cut), values: values.slice(0, cut), isShared: false }
+    const upper = { keys: keys.slice(cut), values: values.slice(cut), isShared: false }
     this.#shards.splice(index, 1, lower, upper)
     this.#bounds.splice(index, 0, keys[cut - 1] as string)
   }

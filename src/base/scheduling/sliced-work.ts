@@ -8,12 +8,13 @@ const SLICE_ITEMS = 4096
 
 /** Visits the items in order. The list must not change between the slices. */
 export function* forEachInSlices<Item>(
-  items: ArrayLike<Item>,
+  items: Iterable<Item>,
   visit: (item: Item, at: number) => unknown,
 ): SlicedWork<void> {
-  for (let at = 0; at < items.length; at++) {
+  let at = 0
+  for (const item of items) {
     if (at > 0 && at % SLICE_ITEMS === 0) yield
-    visit(items[at] as Item, at)
+    visit(item, at++)
   }
 }
 

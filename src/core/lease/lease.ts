@@ -1,3 +1,4 @@
+import type { Sequence } from '../../base/collections/sequence.js'
 import { type MaySkip, SortedMap } from '../../base/collections/sorted-map.js'
 import type { LeaseId } from '../../base/ids.js'
 import { invariant } from '../../base/invariant.js'
@@ -40,6 +41,12 @@ export class Lease {
 
   get keyCount(): number {
     return typeof this.#keys === 'string' ? 1 : (this.#keys?.size ?? 0)
+  }
+
+  /** The keys that are attached now, in ascending order. */
+  keySnapshot(): Sequence<string> {
+    const keys = this.#keys
+    return typeof keys === 'string' ? [keys] : (keys?.keySnapshot() ?? [])
   }
 
   /** The attached keys; it may omit those that `maySkip` covers. */

@@ -1,4 +1,5 @@
 import { LargeMap } from '../../base/collections/large-map.js'
+import type { Sequence } from '../../base/collections/sequence.js'
 import { type MaySkip, SortedMap } from '../../base/collections/sorted-map.js'
 import type { ErrorCode } from '../../base/errors.js'
 import { type LeaseId, NO_LEASE } from '../../base/ids.js'
@@ -210,12 +211,9 @@ export class Lessor {
     return this.#leases.get(id)?.keyCount ?? 0
   }
 
-  /**
-   * A copy of the lease's keys in ascending order; none if there is no such lease. It takes a few
-   * milliseconds per million.
-   */
-  keysOf(id: LeaseId): string[] {
-    return ([] as string[]).concat(...this.keyChunksOf(id))
+  /** The keys that the lease has now, in ascending order; none if there is no such lease. */
+  keysOf(id: LeaseId): Sequence<string> {
+    return this.#leases.get(id)?.keySnapshot() ?? []
   }
 
   /** The same keys in chunks. They may be detached meanwhile. */

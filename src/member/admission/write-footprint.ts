@@ -1,4 +1,5 @@
 import { latin1FromBytes } from '../../base/bytes/latin1.js'
+import type { Sequence } from '../../base/collections/sequence.js'
 import { type LeaseId, leaseId, NO_LEASE } from '../../base/ids.js'
 import { FROM_KEY } from '../../core/mvcc/range/range-query.js'
 import type { EntryRequest } from '../../wire/raft-envelope.js'
@@ -32,7 +33,7 @@ export function conflicts(first: Footprint, second: Footprint): boolean {
 /** A request that can affect any other, such as a change of permissions, covers everything. */
 export function footprintOf(
   entry: EntryRequest,
-  attachedKeys: (lease: LeaseId) => readonly string[],
+  attachedKeys: (lease: LeaseId) => Sequence<string>,
 ): Footprint {
   if (entry.kind !== 'v3') return EVERYTHING
   switch (entry.operation) {
@@ -47,7 +48,7 @@ export function footprintOf(
     case 'leaseRevoke': {
       const keys = attachedKeys(leaseId(entry.request.ID))
       if (keys.length >= COMPARISONS_MAX) return EVERYTHING
-      return [`l${entry.request.ID}`, ...keys.map((key) => `k${key}`)].map((name) =>
+      return [`l${entry.request.ID}`, ...Array.from(keys, (key) => `k${key}`)].map((name) =>
         ofName(name, true),
       )
     }

@@ -24,13 +24,16 @@ test('behaves like a Map, in key order', () => {
       useShardsOf(size)
       const map = new SortedMap<number>()
       const model = new Map<string, number>()
+      const snapshots: [Iterable<string>, string[]][] = []
       for (const [at, [isSet, key]] of steps.entries()) {
+        if (at % 5 === 0) snapshots.push([map.keySnapshot(), [...model.keys()].sort()])
         const before = model.get(key)
         expect([map.get(key), isSet ? map.set(key, at) : map.delete(key)]).toEqual([before, before])
         if (isSet) model.set(key, at)
         else model.delete(key)
         expect(map.size).toBe(model.size)
       }
+      for (const [snapshot, keys] of snapshots) expect([...snapshot]).toEqual(keys)
       const sorted = [...model.keys()].sort()
       expect([...map.keyChunks()].flat()).toEqual(sorted)
       expect([...map]).toEqual(sorted.map((key) => [key, model.get(key)]))

@@ -165,7 +165,7 @@ function compare(lessor: Lessor, twins: ReadonlyMap<number, Twin>, nowMs: number
     expect(remaining).toBe(Math.trunc((twin.expiryMs - nowMs) / 1_000) + 0)
     const keys = [...twin.keys].sort()
     expect([...lessor.keyChunksOf(id)].flat()).toEqual(keys)
-    expect(lessor.keysOf(id)).toEqual(keys)
+    expect([...lessor.keysOf(id)]).toEqual(keys)
     expect([...lessor.keysOutside(id, () => false)]).toEqual(keys)
     expect(lessor.keyCountOf(id)).toBe(keys.length)
   }

@@ -163,18 +163,3 @@ test('a follower lists its own keys once it has caught up, and not between slice
   questions.shift()?.(undefined)
   expect(answers).toEqual(['asks http://2', 'LEASE_NOT_FOUND'])
 })
-
-test('requests in one step share a long list of keys, until an entry is applied', () => {
-  const { member, lessor, leases, questions } = setup()
-  lessor.grant(LEASE, 5, 0)
-  for (let at = 0; at < 10_000; at++) lessor.attach(LEASE, String(at))
-  const [loop, scheduler] = [{ appliedIndex: logIndex(1) }, { soon: () => undefined }]
-  const reader = new LeaseTtlReader({ ...member, leases, loop, scheduler } as never)
-  const lists = new Set<unknown>()
-  for (const index of [1, 1, 2]) {
-    loop.appliedIndex = logIndex(index)
-    reader.timeToLive(LEASE, true, (answer) => lists.add(answer.kind === 'found' && answer.keys))
-    questions.shift()?.(undefined)
-  }
-  expect([...lists]).toEqual([lessor.keysOf(LEASE), lessor.keysOf(LEASE)])
-})

@@ -1,3 +1,4 @@
+import type { Sequence } from '../../../base/collections/sequence.js'
 import type { MemoryBudget } from '../../../base/scheduling/memory-budget.js'
 import type { ChunkedResponse, RpcFailure } from '../../../ports/rpc.js'
 import { Writer } from '../../../wire/writer.js'
@@ -29,19 +30,23 @@ export class ChunkedList<Item> implements ChunkedResponse {
   readonly #encoding: ItemEncoding<Item>
   readonly #defer: ListResources['defer']
   #start: Uint8Array | undefined
-  #items: readonly Item[]
-  #at = 0
+  #items: Sequence<Item>
+  /** The first item that is not sent yet, and those after it. */
+  #next: IteratorResult<Item>
+  #rest: Iterator<Item>
   #release: (() => void) | undefined
 
   private constructor(
     start: Uint8Array,
-    items: readonly Item[],
+    items: Sequence<Item>,
     encoding: ItemEncoding<Item>,
     defer: ListResources['defer'],
   ) {
     this.#defer = defer
     this.#start = start
     this.#items = items
+    this.#rest = items[Symbol.iterator]()
+    this.#next = this.#rest.next()
     this.#encoding = encoding
     this.length = start.length
   }
@@ -53,7 +58,7 @@ export class ChunkedList<Item> implements ChunkedResponse {
   static maybeCreate<Item>(
     { budget, defer }: ListResources,
     start: Uint8Array,
-    items: readonly Item[],
+    items: Sequence<Item>,
     encoding: ItemEncoding<Item>,
   ): ChunkedList<Item> | undefined {
     const bytes = items.length * REFERENCE_BYTES + CHUNK_BYTES
@@ -65,11 +70,14 @@ export class ChunkedList<Item> implements ChunkedResponse {
 
   /** Computes the length in steps, and yields the items of each. Call it once, before `next`. */
   *measure(): Generator<readonly Item[], void> {
-    for (let at = 0; at < this.#items.length; at += MEASURED_ITEMS) {
-      const items = this.#items.slice(at, at + MEASURED_ITEMS)
-      for (const item of items) this.length += this.#encoding.bytesOf(item)
+    let items: Item[] = []
+    for (const item of this.#items) {
+      this.length += this.#encoding.bytesOf(item)
+      if (items.push(item) < MEASURED_ITEMS) continue
       yield items
+      items = []
     }
+    if (items.length > 0) yield items
   }
 
   next(done: (parts: readonly Uint8Array[] | RpcFailure) => void): void {
@@ -78,6 +86,8 @@ export class ChunkedList<Item> implements ChunkedResponse {
 
   close(): void {
     this.#items = []
+    this.#rest = this.#items[Symbol.iterator]()
+    this.#next = this.#rest.next()
     this.#release?.()
     this.#release = undefined
   }
@@ -86,11 +96,10 @@ export class ChunkedList<Item> implements ChunkedResponse {
     const writer = new Writer(CHUNK_BYTES)
     if (this.#start !== undefined) writer.raw(this.#start)
     this.#start = undefined
-    while (this.#at < this.#items.length) {
-      const item = this.#items[this.#at] as Item
+    for (; this.#next.done !== true; this.#next = this.#rest.next()) {
+      const item = this.#next.value
       if (writer.position > 0 && writer.position + this.#encoding.bytesOf(item) > CHUNK_BYTES) break
       this.#encoding.write(item, writer)
-      this.#at++
     }
     return writer.position === 0 ? [] : [writer.take()]
   }

@@ -1,4 +1,5 @@
 import { bytesFromLatin1 } from '../../../base/bytes/latin1.js'
+import type { Sequence } from '../../../base/collections/sequence.js'
 import type { ErrorCode } from '../../../base/errors.js'
 import { Semaphore } from '../../../base/scheduling/semaphore.js'
 import { runAtOnce, runInSlices, type SlicedWork } from '../../../base/scheduling/sliced-work.js'
@@ -47,15 +48,13 @@ export class LeaseLists {
   sendKeys(
     call: UnaryCall<TimeToLiveFields>,
     fields: TimeToLiveFields,
-    keys: readonly string[],
+    keys: Sequence<string>,
     check: Check<string>,
   ): void {
-    const isShort =
-      keys.length <= WHOLE_ITEMS_MAX &&
-      keys.reduce((sum, key) => sum + key.length, 0) <= WHOLE_KEY_BYTES_MAX
-    if (isShort) {
-      const refusal = check(keys)
-      if (refusal === undefined) call.reply({ ...fields, keys: keys.map(bytesFromLatin1) })
+    const few = keys.length <= WHOLE_ITEMS_MAX ? [...keys] : undefined
+    if (few !== undefined && few.reduce((sum, key) => sum + key.length, 0) <= WHOLE_KEY_BYTES_MAX) {
+      const refusal = check(few)
+      if (refusal === undefined) call.reply({ ...fields, keys: few.map(bytesFromLatin1) })
       else call.fail(failureOf(refusal))
       return
     }
