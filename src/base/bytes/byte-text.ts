@@ -44,6 +44,10 @@ export function codePointAt(bytes: Uint8Array, at: number, length: number): numb
   return code
 }
 
+/** Spreading a typed array would iterate over it, which takes ten times as long. */
+const textFromUnits = (units: Uint16Array): string =>
+  Reflect.apply(String.fromCharCode, undefined, units)
+
 function escaped(bytes: Uint8Array): string {
   let text = ''
   const units = new Uint16Array(CHUNK_UNITS_MAX)
@@ -56,12 +60,12 @@ function escaped(bytes: Uint8Array): string {
       units[used++] = 0xdc00 + ((code - 0x10000) & 0x3ff)
     } else units[used++] = code
     if (used >= CHUNK_UNITS_MAX - 1) {
-      text += String.fromCharCode(...units.subarray(0, used))
+      text += textFromUnits(units.subarray(0, used))
       used = 0
     }
     at += Math.max(length, 1)
   }
-  return text + String.fromCharCode(...units.subarray(0, used))
+  return text + textFromUnits(units.subarray(0, used))
 }
 
 /**

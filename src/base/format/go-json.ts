@@ -6,32 +6,26 @@ import { bytesFromText } from '../bytes/byte-text.js'
 import { invariant } from '../invariant.js'
 import { TextBuilder } from './text-builder.js'
 
-const QUOTE = 0x22
-const BACKSLASH = 0x5c
-const SHORT_ESCAPES: Readonly<Record<number, string>> = {
-  [QUOTE]: '\\"',
-  [BACKSLASH]: '\\\\',
-  10: '\\n',
-  13: '\\r',
-  9: '\\t',
-}
-
 const hex4 = (code: number): string => `\\u${code.toString(16).padStart(4, '0')}`
+
+/** The escape of each ASCII character that has one in Go. */
+const ASCII_ESCAPES = Array.from({ length: 0x80 }, (_, code): string | undefined => {
+  const character = String.fromCharCode(code)
+  if ('"\\\n\r\t'.includes(character)) return JSON.stringify(character).slice(1, -1)
+  return code < 0x20 || '<>&'.includes(character) ? hex4(code) : undefined
+})
 
 /** The escape for one UTF-16 unit, or undefined if Go needs none. The caller handles surrogates. */
 function escapeOf(code: number): string | undefined {
-  const short = SHORT_ESCAPES[code]
-  if (short !== undefined) return short
-  const isHtml = code === 0x3c || code === 0x3e || code === 0x26
-  const isLineSeparator = code === 0x2028 || code === 0x2029
-  return code < 0x20 || isHtml || isLineSeparator ? hex4(code) : undefined
+  if (code < 0x80) return ASCII_ESCAPES[code]
+  return code === 0x2028 || code === 0x2029 ? hex4(code) : undefined
 }
 
 const isHighSurrogate = (code: number): boolean => code >= 0xd800 && code <= 0xdbff
 const isLowSurrogate = (code: number): boolean => code >= 0xdc00 && code <= 0xdfff
 
-/** Matches any UTF-16 unit that may need escaping, as the complement of those that never do. */
-const NEEDS_ESCAPE = /[^ !#-%'-;=?-[\]-\u2027\u202a-\ud7ff\ue000-\uffff]/
+/** Matches any UTF-16 unit that Go may write differently from `JSON.stringify`. */
+const DIFFERS_IN_GO = /[\b\f<>&\u2028\u2029\ud800-\udfff]/
 
 /**
  * How to write a byte that is not valid UTF-8 (see `textFromBytes`). `shown` writes `\ufffd`, as Go
@@ -50,8 +44,11 @@ export const quoteGo = (text: string): string => quote(text, 'shown')
 /** Like `quoteGo`, but lossless: a byte that is not UTF-8 can be read back (see RawBytes). */
 export const quoteExact = (text: string): string => quote(text, 'kept')
 
+const escapeOfLone = (code: number, rawBytes: RawBytes): string =>
+  rawBytes === 'shown' ? '\\ufffd' : hex4(code)
+
 function quote(text: string, rawBytes: RawBytes): string {
-  if (!NEEDS_ESCAPE.test(text)) return `"${text}"`
+  if (!DIFFERS_IN_GO.test(text)) return JSON.stringify(text)
   const out = new TextBuilder()
   let flushed = 0
   for (let at = 0; at < text.length; at++) {
@@ -61,8 +58,7 @@ function quote(text: string, rawBytes: RawBytes): string {
       continue
     }
     const isLone = isHighSurrogate(code) || isLowSurrogate(code)
-    const lone = rawBytes === 'shown' ? '\\ufffd' : hex4(code)
-    const written = isLone ? lone : escapeOf(code)
+    const written = isLone ? escapeOfLone(code, rawBytes) : escapeOf(code)
     if (written === undefined) continue
     out.add(text.slice(flushed, at) + written)
     flushed = at + 1

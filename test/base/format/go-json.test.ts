@@ -18,6 +18,12 @@ describe('quoteGo', () => {
     expect(quoteGoList(['a', '<'])).toBe('["a","\\u003c"]')
   })
 
+  test('writes a character the same with and without one that only Go escapes', () => {
+    const characters = Array.from({ length: 0x10000 }, (_, code) => String.fromCharCode(code))
+    const differs = (one: string) => quoteGo(`<${one}`) !== `"\\u003c${quoteGo(one).slice(1)}`
+    expect(characters.filter(differs)).toEqual([])
+  })
+
   test('is read back by any JSON parser', () => {
     fc.assert(
       fc.property(fc.string({ unit: 'binary' }), (text) => {
