@@ -284,6 +284,8 @@ function v2Rows(client, { keys }) {
       4,
     ],
     ['v2 PUT: 1.4 MB', v2('PUT', '/large', `value=${'%76'.repeat(1.4e6)}`), BURST],
+    ['v2 PUT: 1.4 MB, not UTF-8', v2('PUT', '/binary', `value=${'%ff'.repeat(1.4e6)}`), 4],
+    ['v2 PUT: too many parameters', v2('PUT', '/form', '%ff&'.repeat(2.5e6)), 4],
     ['v2 POST: to a large directory', v2('POST', '/k/0', 'value=v'), BURST],
     [
       'v2 PUT: TTL of a large directory',

@@ -114,7 +114,7 @@ const PARSERS: Readonly<Record<string, () => Parser>> = {
   }),
   'HTTP form': () => ({
     samples: latin1('value=a+b%C3%A4&ttl=10&prevExist=false&dir'),
-    parse: (input) => parseFormBody(input.toString('latin1')),
+    parse: (input) => parseFormBody(input),
     errors: [],
   }),
   'HTTP content type': () => ({

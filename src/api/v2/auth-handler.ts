@@ -269,7 +269,7 @@ const encodePublicUser = (user: V2User): string => encodeUser({ ...user, passwor
 
 /** As in etcd, a query must be well formed even where it is ignored. */
 function checkQuery({ query }: Target): void {
-  const problem = query === '' ? undefined : addGoQuery(new Form(), query)
+  const problem = query === '' ? undefined : addGoQuery(new Form(), Buffer.from(query))
   if (problem !== undefined) throw AuthFailure.internal(problem)
 }
 

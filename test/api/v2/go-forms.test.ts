@@ -3,6 +3,7 @@
 import { describe, expect, test } from 'vitest'
 import { parsePeerUrls } from '../../../src/api/v2/member-urls.js'
 import { formatGoDuration, formatLocalTime } from '../../../src/api/v2/statistics.js'
+import { bytesFromText } from '../../../src/base/bytes/byte-text.js'
 import { createHttpAccess } from '../../../src/base/net/http-access.js'
 import {
   addGoQuery,
@@ -26,7 +27,7 @@ class ShownForm extends Form {
 
 const read = (query: string) => {
   const form = new ShownForm()
-  return { problem: addGoQuery(form, query), form: form.shown }
+  return { problem: addGoQuery(form, Buffer.from(bytesFromText(query))), form: form.shown }
 }
 
 describe('forms', () => {
@@ -83,6 +84,12 @@ describe('forms', () => {
     expect(read('a=%zz&b;c').problem).toBe('invalid semicolon separator in query')
   })
 
+  test.each(['a&', '&', '%ff&', ';&', '%&'])('every pair counts towards the limit: %s', (pair) => {
+    const tooMany = 'number of URL query parameters exceeded limit'
+    expect(read(pair.repeat(10_000)).problem).not.toBe(tooMany)
+    expect(read(pair.repeat(10_001)).problem).toBe(tooMany)
+  })
+
   test('numbers and booleans are parsed as in Go', () => {
     expect(parseGoBool('T')).toBe(true)
     expect(parseGoBool('tRUE')).toBeUndefined()
@@ -109,6 +116,7 @@ describe('paths', () => {
   test('request targets are parsed and escaped as in Go', () => {
     expect(parseTarget('http://h:1?a')).toEqual({ path: '/', query: 'a', hasQuery: true })
     expect(parseTarget('http://h/a%20b')).toEqual({ path: '/a b', query: '', hasQuery: false })
+    expect(parseTarget('/a+b%2B%ff')?.path).toBe('/a+b+\udcff')
     expect(parseTarget('/%4')).toBeUndefined()
     expect(escapePath('/ä b!?:@&=+$,;~')).toBe('/%C3%A4%20b%21%3F:@&=+$,;~')
     expect(redirectPage('/a?b=\'"<>&')).toBe(

@@ -1,6 +1,5 @@
 /** Parses the requests that the fast path serves from the raw bytes of a connection. */
 import type { HttpAccess } from '../../../base/net/http-access.js'
-import { bufferText } from '../request/buffer-text.js'
 import { type FormBody, parseFormBody } from '../request/form-body.js'
 import { Form } from '../request/go-form.js'
 import { cleanMuxPath, parseTarget, type Target } from '../request/go-path.js'
@@ -160,7 +159,7 @@ function plainForm(fields: SimpleHeaders, bytes: Buffer, start: number): FormBod
   const kind = fields.formKind
   if (kind === 'none') return undefined
   if (kind !== 'form') return { form: new Form(), problem: kind.problem }
-  return parseFormBody(bufferText(bytes, start, start + fields.contentLength))
+  return parseFormBody(bytes.subarray(start, start + fields.contentLength))
 }
 
 /**

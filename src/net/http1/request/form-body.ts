@@ -1,5 +1,5 @@
 /** Parses the URL-encoded form in the body of a PUT or POST. */
-import { addGoQuery, detached, Form } from './go-form.js'
+import { addGoQuery, Form } from './go-form.js'
 import { parseMediaType } from './media-type.js'
 
 const FORM_TYPE = 'application/x-www-form-urlencoded'
@@ -22,15 +22,8 @@ export function formKind(contentType: string | undefined): FormKind {
   return type.type === FORM_TYPE ? 'form' : 'none'
 }
 
-/** Other characters of the body that a value may retain as a substring before it is copied. */
-const RETAINED_LENGTH_MAX = 64
-
-export function parseFormBody(text: string): FormBody {
+/** Parses a body that `formKind` has classified as a form. */
+export function parseFormBody(bytes: Buffer): FormBody {
   const form = new Form()
-  const problem = addGoQuery(form, text)
-  const value = form.get('value')
-  if (value !== undefined && text.length - value.length > RETAINED_LENGTH_MAX) {
-    form.set('value', detached(value))
-  }
-  return { form, problem }
+  return { form, problem: addGoQuery(form, bytes) }
 }

@@ -3,7 +3,7 @@
  * API see them as the cause of error 210.
  */
 import { bytesFromText, textFromBytes } from '../../../base/bytes/byte-text.js'
-import { replaceEach } from '../../../base/format/text-builder.js'
+import { bufferText } from './buffer-text.js'
 
 /**
  * Parameters by name. Only the first value of a name counts. Most forms have a single parameter,
@@ -38,8 +38,10 @@ export class Form {
   }
 }
 
+const SPACE = 0x20
 const PERCENT = 0x25
-/** Distinct names in a form, each of which takes far more memory than its bytes. */
+const PLUS = 0x2b
+/** Pairs in a form, as in Go. Each takes far more time and memory than its bytes. */
 const PARAMETERS_MAX = 10_000
 
 const SHORT_ESCAPES: Readonly<Record<string, string>> = {
@@ -64,96 +66,72 @@ function quotedCharacter(character: string): string {
   return `\\u${character.charCodeAt(0).toString(16).padStart(4, '0')}`
 }
 
-/** The escape that Go names in its error, quoted: the percent sign and at most two bytes. */
-function quotedEscape(text: string, at: number): string {
-  const bytes = bytesFromText(text.slice(at, at + 3)).subarray(0, 3)
-  return `"${[...textFromBytes(bytes)].map(quotedCharacter).join('')}"`
-}
-
-/** The position of the first `%` that is not followed by two hex digits, or -1. */
-export function findBadEscape(text: string): number {
-  return text.includes('%') ? text.search(/%(?![0-9a-fA-F]{2})/) : -1
-}
-
-/** Decodes well-formed percent escapes. Invalid UTF-8 is preserved by `textFromBytes`. */
-export function decodeEscapes(text: string): string {
-  if (!text.includes('%')) return text
-  try {
-    return decodeURIComponent(text)
-  } catch {
-    return decodeBytes(text)
-  }
-}
-
-/** The value of an ASCII hex digit. */
-const hexDigit = (code = 0): number => (code <= 0x39 ? code - 0x30 : (code | 0x20) - 0x57)
-
-/** Decodes escapes that are not UTF-8, which decodeURIComponent rejects. */
-function decodeBytes(text: string): string {
-  const bytes = bytesFromText(text)
-  const out = new Uint8Array(bytes.length)
-  let length = 0
-  for (let at = 0; at < bytes.length; at++) {
-    const byte = bytes[at] ?? 0
-    if (byte === PERCENT) {
-      out[length++] = hexDigit(bytes[at + 1]) * 16 + hexDigit(bytes[at + 2])
-      at += 2
-    } else out[length++] = byte
-  }
-  return textFromBytes(out.subarray(0, length))
+/** The value of an ASCII hex digit, or -1. */
+function hexDigit(code = 0): number {
+  if (code >= 0x30 && code <= 0x39) return code - 0x30
+  const lower = code | 0x20
+  return lower >= 0x61 && lower <= 0x66 ? lower - 0x57 : -1
 }
 
 /**
- * Copies a string. A V8 substring retains its whole parent string, and a stored value may live for
- * years.
+ * Decodes percent escapes, and turns each `+` into the byte `plus`. Invalid UTF-8 is preserved by
+ * `textFromBytes`. If an escape is malformed, returns its bytes, as Go names them in its error.
  */
-export const detached = (text: string): string =>
-  text.isWellFormed()
-    ? Buffer.from(text, 'utf8').toString('utf8')
-    : textFromBytes(bytesFromText(text))
-
-type Unescaped =
-  | { readonly kind: 'text'; readonly text: string }
-  | { readonly kind: 'bad'; readonly reason: string }
-
-function unescapeQuery(text: string): Unescaped {
-  const bad = findBadEscape(text)
-  if (bad !== -1) {
-    return { kind: 'bad', reason: `invalid URL escape ${quotedEscape(text, bad)}` }
+export function decodeEscapes(bytes: Buffer, plus = PLUS): string | Buffer {
+  const out = Buffer.allocUnsafe(bytes.length)
+  let length = 0
+  for (let at = 0; at < bytes.length; at++) {
+    let byte = bytes[at] ?? 0
+    if (byte === PERCENT) {
+      byte = (hexDigit(bytes[at + 1]) << 4) | hexDigit(bytes[at + 2])
+      if (byte < 0) return bytes.subarray(at, at + 3)
+      at += 2
+    } else if (byte === PLUS) byte = plus
+    out[length++] = byte
   }
-  const spaced = text.includes('+') ? replaceEach(text, /\+/g, () => ' ') : text
-  return { kind: 'text', text: decodeEscapes(spaced) }
+  return bufferText(out, 0, length)
+}
+
+const escapeProblem = (bytes: Buffer): string =>
+  `invalid URL escape "${[...textFromBytes(bytes)].map(quotedCharacter).join('')}"`
+
+/** Decodes a name or a value, which is at `start` of `query` and is `latin1` as a string. */
+function decodeComponent(query: Buffer, start: number, latin1: string): string | Buffer {
+  const end = start + latin1.length
+  if (!latin1.includes('%') && !latin1.includes('+')) return bufferText(query, start, end)
+  return decodeEscapes(query.subarray(start, end), SPACE)
+}
+
+/** Adds one pair unless `form` has its name. Returns the malformed escape, if there is one. */
+function addPair(form: Form, query: Buffer, start: number, pair: string): Buffer | undefined {
+  const found = pair.indexOf('=')
+  const equals = found === -1 ? pair.length : found
+  const name = decodeComponent(query, start, pair.slice(0, equals))
+  if (typeof name !== 'string') return name
+  const value = decodeComponent(query, start + equals + 1, pair.slice(equals + 1))
+  if (typeof value !== 'string') return value
+  if (!form.has(name)) form.set(name, value)
+  return undefined
 }
 
 /**
  * Adds the parameters of `query` that `form` does not have yet. Returns Go's error text when any of
- * them is malformed; those that are well formed are added all the same.
+ * them is malformed; those that are well formed are added all the same. No value retains `query`.
  */
-export function addGoQuery(form: Form, query: string): string | undefined {
+export function addGoQuery(form: Form, query: Buffer): string | undefined {
+  // A short string is searched much faster than a Buffer.
+  const latin1 = query.toString('latin1')
   let problem: string | undefined
-  let from = 0
-  while (from < query.length) {
-    if (form.size > PARAMETERS_MAX) return 'number of URL query parameters exceeded limit'
-    const end = query.indexOf('&', from)
-    const pair = end === -1 ? query.slice(from) : query.slice(from, end)
-    from = end === -1 ? query.length : end + 1
-    if (pair === '') continue
-    if (pair.includes(';')) {
-      problem = 'invalid semicolon separator in query'
-      continue
+  for (let from = 0, count = 0; from < latin1.length; count++) {
+    if (count === PARAMETERS_MAX) return 'number of URL query parameters exceeded limit'
+    const end = latin1.indexOf('&', from)
+    const pair = end === -1 ? latin1.slice(from) : latin1.slice(from, end)
+    if (pair.includes(';')) problem = 'invalid semicolon separator in query'
+    else if (pair !== '') {
+      const malformed = addPair(form, query, from, pair)
+      if (malformed !== undefined) problem ??= escapeProblem(malformed)
     }
-    const equals = pair.indexOf('=')
-    const key = unescapeQuery(equals === -1 ? pair : pair.slice(0, equals))
-    if (key.kind === 'bad') {
-      problem ??= key.reason
-      continue
-    }
-    const value = unescapeQuery(equals === -1 ? '' : pair.slice(equals + 1))
-    if (value.kind === 'bad') {
-      problem ??= value.reason
-      continue
-    }
-    if (!form.has(key.text)) form.set(key.text, value.text)
+    from += pair.length + 1
   }
   return problem
 }

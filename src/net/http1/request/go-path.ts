@@ -2,7 +2,7 @@
  * URL paths as Go's server handles them: decoding, cleaning, and the redirect to the clean path.
  */
 import { bytesFromText } from '../../../base/bytes/byte-text.js'
-import { decodeEscapes, findBadEscape } from './go-form.js'
+import { decodeEscapes } from './go-form.js'
 
 /** A request target, split into its decoded path and its query. */
 export interface Target {
@@ -19,9 +19,8 @@ export function parseTarget(url: string): Target | undefined {
   const mark = origin.indexOf('?')
   const rawPath = mark === -1 ? origin : origin.slice(0, mark)
   const query = mark === -1 ? '' : origin.slice(mark + 1)
-  if (!rawPath.includes('%')) return { path: rawPath, query, hasQuery: mark !== -1 }
-  if (findBadEscape(rawPath) !== -1) return undefined
-  return { path: decodeEscapes(rawPath), query, hasQuery: mark !== -1 }
+  const path = rawPath.includes('%') ? decodeEscapes(Buffer.from(rawPath)) : rawPath
+  return typeof path === 'string' ? { path, query, hasQuery: mark !== -1 } : undefined
 }
 
 /** The origin form of a target in absolute form (`http://host/path`). */
