@@ -24,7 +24,7 @@ export const ANONYMOUS: Caller = { username: '', authRevision: 0 }
 export interface GuardedState {
   readonly auth: V3AuthState
   readonly lessor: {
-    keyCountOf(id: LeaseId): number
+    hasKeys(id: LeaseId): boolean
     keysOutside(id: LeaseId, maySkip: MaySkip): Iterable<string>
     readonly attachedKeyCount: number
     attachedKeys(maySkip: MaySkip): Iterable<string>
@@ -214,7 +214,7 @@ function checkLease(
   id: LeaseId,
   access: AccessType,
 ): ErrorCode | undefined {
-  if (auth.isAdmin(caller.username) || lessor.keyCountOf(id) === 0) return undefined
+  if (auth.isAdmin(caller.username) || !lessor.hasKeys(id)) return undefined
   return (
     checkIdentity(auth, caller) ??
     checkEachKey(auth, caller, access, (maySkip) => lessor.keysOutside(id, maySkip))

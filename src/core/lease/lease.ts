@@ -39,8 +39,8 @@ export class Lease {
     this.remainingTtl = remainingTtl
   }
 
-  get keyCount(): number {
-    return typeof this.#keys === 'string' ? 1 : (this.#keys?.size ?? 0)
+  get hasKeys(): boolean {
+    return this.#keys !== undefined
   }
 
   /** The keys that are attached now, in ascending order. */

@@ -207,8 +207,8 @@ export class Lessor {
     for (const key of keys) this.#leaseOfKey.delete(key)?.removeKey(key)
   }
 
-  keyCountOf(id: LeaseId): number {
-    return this.#leases.get(id)?.keyCount ?? 0
+  hasKeys(id: LeaseId): boolean {
+    return this.#leases.get(id)?.hasKeys === true
   }
 
   /** The keys that the lease has now, in ascending order; none if there is no such lease. */

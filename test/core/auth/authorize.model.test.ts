@@ -177,7 +177,7 @@ test('authorization of random requests matches a brute-force check', () => {
   for (let seed = testSeed(); allowed + denied < PAIRS; seed++) {
     const world = new World(seed)
     const lessor = {
-      keyCountOf: (id: bigint) => world.leases.get(id)?.length ?? 0,
+      hasKeys: (id: bigint) => (world.leases.get(id)?.length ?? 0) > 0,
       keysOutside: (id: bigint, maySkip: MaySkip) => {
         const keys = new SortedMap<true>()
         for (const key of world.leases.get(id) ?? []) keys.set(key, true)

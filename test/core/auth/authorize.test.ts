@@ -33,7 +33,7 @@ beforeEach(() => {
   state = {
     auth,
     lessor: {
-      keyCountOf: () => leased.length,
+      hasKeys: () => leased.length > 0,
       keysOutside: () => leased,
       get attachedKeyCount() {
         return leased.length

@@ -167,7 +167,7 @@ function compare(lessor: Lessor, twins: ReadonlyMap<number, Twin>, nowMs: number
     expect([...lessor.keyChunksOf(id)].flat()).toEqual(keys)
     expect([...lessor.keysOf(id)]).toEqual(keys)
     expect([...lessor.keysOutside(id, () => false)]).toEqual(keys)
-    expect(lessor.keyCountOf(id)).toBe(keys.length)
+    expect(lessor.hasKeys(id)).toBe(keys.length > 0)
   }
 }
 

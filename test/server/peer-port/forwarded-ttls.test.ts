@@ -1,17 +1,22 @@
-// Goal: only long lists of keys wait for each other. Method: a leader that never responds.
-import { expect, test, vi } from 'vitest'
+// Goal: forwarded requests share the leader's confirmation, but their lists of keys are encoded one
+// at a time. Method: a leader that responds when the test lets it.
+import { expect, test } from 'vitest'
 import { leaseId } from '../../../src/base/ids.js'
 import { ForwardedTtls } from '../../../src/server/peer-port/forwarded-ttls.js'
 
-test.each([
-  [0, 3],
-  [1000, 3],
-  [100_000, 1],
-])('with %i keys, %i of three requests start at once', async (keyCount, started) => {
-  const leaseTimeToLive = vi.fn()
-  const state = { lessor: { keyCountOf: () => keyCount } }
-  const ttls = new ForwardedTtls({ leaseTimeToLive, state } as never)
-  for (let at = 0; at < 3; at++) void ttls.read({ ID: leaseId(1n), keys: true })
-  await new Promise(setImmediate)
-  expect(leaseTimeToLive).toHaveBeenCalledTimes(started)
+test('requests start together, and one short list is encoded per iteration', async () => {
+  const waiting: ((outcome: object) => void)[] = []
+  const leaseTimeToLive = (_id: bigint, _keys: boolean, done: () => void) => waiting.push(done)
+  const ttls = new ForwardedTtls({ leaseTimeToLive } as never)
+  let doneCount = 0
+  const reads = [1, 2, 3].map(() =>
+    ttls.read({ ID: leaseId(1n), keys: true }).then(() => doneCount++),
+  )
+  expect(waiting).toHaveLength(3)
+  for (const done of waiting)
+    done({ kind: 'found', ttlSeconds: 1, grantedTtlSeconds: 1, keys: ['k'] })
+  await reads[0]
+  await new Promise(process.nextTick)
+  expect(doneCount).toBe(1)
+  await Promise.all(reads)
 })
