@@ -14,6 +14,8 @@ const UTF8_BYTES_MAX = 3
 
 const decoder = new TextDecoder('utf-8', { ignoreBOM: true })
 const encoder = new TextEncoder()
+/** The chunk that `escaped` is filling. */
+const units = new Uint16Array(CHUNK_UNITS_MAX)
 
 const isTrail = (byte: number | undefined): boolean => byte !== undefined && (byte & 0xc0) === 0x80
 
@@ -45,12 +47,11 @@ export function codePointAt(bytes: Uint8Array, at: number, length: number): numb
 }
 
 /** Spreading a typed array would iterate over it, which takes ten times as long. */
-const textFromUnits = (units: Uint16Array): string =>
-  Reflect.apply(String.fromCharCode, undefined, units)
+const textOfUnits = (count: number): string =>
+  Reflect.apply(String.fromCharCode, undefined, units.subarray(0, count))
 
 function escaped(bytes: Uint8Array): string {
   let text = ''
-  const units = new Uint16Array(CHUNK_UNITS_MAX)
   let used = 0
   for (let at = 0; at < bytes.length; ) {
     const length = characterBytes(bytes, at)
@@ -60,12 +61,12 @@ function escaped(bytes: Uint8Array): string {
       units[used++] = 0xdc00 + ((code - 0x10000) & 0x3ff)
     } else units[used++] = code
     if (used >= CHUNK_UNITS_MAX - 1) {
-      text += textFromUnits(units.subarray(0, used))
+      text += textOfUnits(used)
       used = 0
     }
     at += Math.max(length, 1)
   }
-  return text + textFromUnits(units.subarray(0, used))
+  return text + textOfUnits(used)
 }
 
 /**
