@@ -18,6 +18,7 @@ import { afterAll, beforeAll, expect, test } from 'vitest'
 import { type ClusterId, logIndex, memberId, term } from '../../../src/base/ids.js'
 import { METHODS } from '../../../src/client/methods.js'
 import { SimpleClient } from '../../../src/client/simple-client.js'
+import { MergedLog } from '../../../src/cmd/etcdutl/rescue/merged-log.js'
 import { conflictingIndex } from '../../../src/cmd/etcdutl/rescue/one-history.js'
 import {
   coverageOf,
@@ -198,6 +199,16 @@ test.each([
   ['committed entries after the end of a later term', [1, 3], [1, 2, 2, 2], 4, 2],
 ])('Raft logs with %s', (_, newer, older, commit, index) => {
   expect(conflictingIndex(survivor(1, newer, 1), survivor(2, older, commit))).toBe(index)
+})
+
+test.each([
+  [1, [1, 2, 3, 4, 5]],
+  [0, [1, 2, 3, 4, 5]],
+  [2, [1, 2]],
+])('uncommitted entries of term 1 are kept unless a backup replaces them; its term: %d', (term, kept) => {
+  const backup = { position: { index: 4, term } } as never
+  const log = new MergedLog([survivor(1, [1, 1, 1, 1, 1], 2)], [backup])
+  expect([log.entries.map(({ index }) => index), log.end]).toEqual([kept, kept.length])
 })
 
 test('without a quorum, the suggested command creates the new cluster', async () => {

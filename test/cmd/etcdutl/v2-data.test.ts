@@ -226,6 +226,20 @@ test.each([
   expect(error || (await using(`${name}-rescued`, read))).toContain(outcome)
 })
 
+test('a rescue accepts a later backup if the last writes of the WAL changed nothing', async () => {
+  const writeAndSave = async (etcd: Etcd) => {
+    await etcd.client().delete('missing')
+    cpSync(at('unchanged'), at('unchanged-killed'), { recursive: true })
+    await putKey(etcd, 'early', KEYS.early)
+    await save(etcd, 'unchanged.db')
+  }
+  await using('unchanged', (etcd) => etcd.client().put('flushed', 'value'))
+  await using('unchanged', writeAndSave, { backendBatchInterval: 3_600_000 })
+  const sources = [at('unchanged-killed'), at('unchanged.db')]
+  await etcdutl('rescue', ...sources, '--data-dir', at('unchanged-rescued'))
+  expect(await keysIn('unchanged-rescued')).toEqual(['early'])
+})
+
 describe('a snapshot as member/snap/db', () => {
   test.each([false, true])('replaces an older v2 store; forced: %s', async (forceNewCluster) => {
     const name = `as-db-${forceNewCluster}`

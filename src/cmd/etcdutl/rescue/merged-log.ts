@@ -2,7 +2,7 @@ import { V2Store } from '../../../core/v2store/store.js'
 import { confStateOf } from '../../../member/compose/backend-position.js'
 import type { Entry, Snapshot } from '../../../wire/raftpb.js'
 import type { BackendCopy } from './backend-copy.js'
-import { coverageOf, type Survivor } from './survivor.js'
+import { coverageOf, newestFirst, type Survivor, withoutReplacedEntries } from './survivor.js'
 
 /** Entries `from` to `to`, inclusive. */
 export interface IndexRange {
@@ -50,8 +50,8 @@ export class MergedLog {
   /** The newest intact v2 store, from a snapshot file or from a saved snapshot. */
   readonly snapshot: Snapshot | undefined
 
-  /** `survivors` has the newest first. */
-  constructor(survivors: readonly Survivor[], backups: readonly BackendCopy[]) {
+  constructor(directories: readonly Survivor[], backups: readonly BackendCopy[]) {
+    const survivors = newestFirst(directories.map((one) => withoutReplacedEntries(one, backups)))
     const byIndex = new Map<number, Entry>()
     for (const [at, { entries, commit }] of survivors.entries()) {
       // Logs that share an entry are identical up to it (Raft §5.3).

@@ -12,7 +12,7 @@ import { type BackendCopy, surveyBackend } from './backend-copy.js'
 import { boltSource } from './backend-sources.js'
 import { operationsOf, requestOf, writesOf } from './logged-writes.js'
 import { backendOf, isBehind, rowsDiffer } from './one-history.js'
-import type { Survivor } from './survivor.js'
+import { conflictWith, type Survivor } from './survivor.js'
 
 /** A snapshot file as it was given, and its plain copy if it is compressed or encrypted. */
 export interface BackupFile {
@@ -69,25 +69,23 @@ export async function readBackup(
 }
 
 async function contradicts(backup: BackendCopy, survivor: Survivor): Promise<boolean> {
-  const { index, term } = backup.position
-  const entry = survivor.entries.find((one) => one.index === index && index <= survivor.commit)
-  // The backend of etcd 3.4 does not store the term.
-  if (entry !== undefined && term !== 0 && entry.term !== term) return true
+  const conflict = conflictWith(survivor, backup)
+  if (conflict !== undefined && conflict.index <= survivor.commit) return true
   const own = await backendOf(survivor)
-  return isBehind(backup, own) || lacksWrites(backup, survivor, own) || rowsDiffer(backup, own)
+  const seemsLater = conflict !== undefined || backup.position.index > survivor.end.index
+  if (seemsLater && lacksWrites(backup, survivor, own)) return true
+  return isBehind(backup, own) || rowsDiffer(backup, own)
 }
 
 /**
- * Whether the backup claims to be later than the whole WAL, and yet has no revision for the writes
- * that only the WAL has. A restored cluster counts its entries from 1 again.
+ * Whether a backup has no revision for the writes that only the WAL of a restored member has. Such
+ * a member counts its entries from 1 again, so a backup from before the restore can seem later.
  */
-function lacksWrites(backup: BackendCopy, { end, entries }: Survivor, own: BackendCopy): boolean {
-  if (backup.position.index <= end.index || own.kind === 'fragments') return false
-  if (
-    Math.max(backup.revision, backup.compaction.scheduled) >
-    Math.max(own.revision, own.compaction.scheduled)
-  )
-    return false
+function lacksWrites(backup: BackendCopy, survivor: Survivor, own: BackendCopy): boolean {
+  if (survivor.beginsEmpty || own.kind === 'fragments') return false
+  const revisionOf = ({ revision, compaction }: BackendCopy): number =>
+    Math.max(revision, compaction.scheduled)
+  if (revisionOf(backup) > revisionOf(own)) return false
   const isWrite = (entry: Entry): boolean => writesOf(operationsOf(requestOf(entry))).length > 0
-  return entries.some((entry) => entry.index > own.position.index && isWrite(entry))
+  return survivor.entries.some((entry) => entry.index > own.position.index && isWrite(entry))
 }

@@ -45,6 +45,20 @@ function compare(one: Survivor, other: Survivor): number {
 export const newestFirst = (survivors: readonly Survivor[]): readonly Survivor[] =>
   survivors.toSorted((one, other) => compare(other, one))
 
+/** The entry of a log at a backup's index, if its term is not the backup's. */
+export function conflictWith({ entries }: Survivor, { position }: BackendCopy): Entry | undefined {
+  // The backend of etcd 3.4 does not store the term.
+  if (position.term === 0) return undefined
+  return entries.find(({ index, term }) => index === position.index && term !== position.term)
+}
+
+/** Drops the uncommitted entries if a backup shows that the cluster has replaced them. */
+export function withoutReplacedEntries(one: Survivor, backups: readonly BackendCopy[]): Survivor {
+  if (!backups.some((backup) => conflictWith(one, backup) !== undefined)) return one
+  const entries = one.entries.filter(({ index }) => index <= one.commit)
+  return { ...one, entries, end: { term: entries.at(-1)?.term ?? 0, index: one.commit } }
+}
+
 /** The entries of one log that another lacks. */
 export interface Missing {
   readonly count: number
