@@ -54,9 +54,11 @@ const SERVICES: Readonly<Record<string, Readonly<Record<string, readonly MethodR
     LeaseLeases: [completes({})],
   },
   'etcdserverpb.Cluster': {
+    // First, because an update is never proposed again, and Raft drops it if a follower has applied
+    // the previous change before the leader.
+    MemberUpdate: [completes({ ID: '1', peerURLs: ['http://127.0.0.1:1'] }, NOT_FOUND)],
     MemberAdd: [completes({ peerURLs: ['not a URL'] }, INVALID_ARGUMENT)],
     MemberRemove: [completes({ ID: '1' }, NOT_FOUND)],
-    MemberUpdate: [completes({ ID: '1', peerURLs: ['http://127.0.0.1:1'] }, NOT_FOUND)],
     MemberList: [completes({ linearizable: true })],
     MemberPromote: [completes({ ID: '1' }, NOT_FOUND)],
   },
