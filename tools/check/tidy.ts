@@ -127,8 +127,6 @@ const EARLY_RELEASE = /(?<![\w.])0\.[1-9]\d?\.\d(?!\.?\d)/
 export const EARLY_RELEASE_FILES: readonly string[] = [
   'docs/operate/upgrade.md',
   'docs/reference/advisories.md',
-  // Until the results of those releases have been measured again.
-  'docs/reference/benchmarks.md',
   'src/join/marker-files.ts',
   'src/member/compose/restore-state.ts',
   'src/platform/leveldb/verify/split-keys.ts',
