@@ -46,8 +46,11 @@ export interface MemoryUse {
 
 /** Why a collection is considered. */
 export type Occasion =
-  /** A measurement that decides about a shortage. `isMajorDue` limits the rate of pauses. */
-  | Readonly<{ kind: 'sample'; isMajorDue: boolean; isHeapFull: boolean }>
+  /**
+   * A measurement that decides about a shortage, and about a request of `requestBytes`.
+   * `isMajorDue` limits the rate of pauses.
+   */
+  | Readonly<{ kind: 'sample'; isMajorDue: boolean; isHeapFull: boolean; requestBytes: number }>
   /** A check between samples. `lowestBytes` is the lowest use since its last major collection. */
   | Readonly<{ kind: 'headroom'; lowestBytes: number }>
   | Readonly<{ kind: 'allocation'; bytes: number }>
@@ -87,7 +90,7 @@ function needsMajor(occasion: Occasion, use: MemoryUse): boolean {
       const { isMajorDue, isHeapFull: wasFull } = occasion
       // Garbage alone must not start a shortage of heap.
       if (isHeapFull(use, wasFull) && (isMajorDue || !wasFull)) return true
-      return isMajorDue && use.usedBytes > shortageBytes(use.limitBytes)
+      return isMajorDue && isTooLarge(use, occasion.requestBytes)
     }
     case 'headroom':
       return isHeadroomShrinking(use, occasion.lowestBytes)
@@ -124,6 +127,11 @@ export function isProcessFull({ usedBytes, limitBytes }: MemoryUse, wasShort: bo
 /** Whether a request of this size would reach the headroom. */
 export const isTooLarge = ({ usedBytes, limitBytes }: MemoryUse, requestBytes: number): boolean =>
   usedBytes + requestBytes * REQUEST_MEMORY_FACTOR > shortageBytes(limitBytes)
+
+/** Whether a request of this size fits, even after the use has grown by the hysteresis. */
+export const fitsAmply = (use: MemoryUse, requestBytes: number): boolean =>
+  !isHeapFull(use, true) &&
+  !isProcessFull({ ...use, usedBytes: use.usedBytes + requestBytes * REQUEST_MEMORY_FACTOR }, true)
 
 export const isUseHigh = ({ usedBytes, limitBytes }: MemoryUse): boolean =>
   usedBytes > shortageBytes(limitBytes) * HIGH_USE_SHARE

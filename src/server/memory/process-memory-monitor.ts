@@ -6,6 +6,7 @@ import { isRuntimeTuningEnabled } from '../../runtime/tuning.js'
 import { ENOUGH_BYTES, TINY_BYTES } from './memory-limit.js'
 import {
   collectionFor,
+  fitsAmply,
   isHeapFull,
   isProcessFull,
   isTooLarge,
@@ -17,7 +18,7 @@ import {
 
 /** Memory is sampled immediately after traffic of this fraction of the limit. */
 const SAMPLE_TRAFFIC_SHARE = 1 / 128
-/** Minimum number of samples between two major collections, which pause the member. */
+/** A major collection pauses the member. After one that frees little, this many samples pass. */
 const SAMPLES_BETWEEN_MAJOR = 40
 /** A request body above this fraction of the limit may not fit into the headroom once parsed. */
 const LARGE_BODY_SHARE = 1 / 64
@@ -85,6 +86,9 @@ export class ProcessMemoryMonitor implements MemoryMonitor {
 
   shouldReject(bytes: number): boolean {
     this.recordTraffic(bytes)
+    // Garbage alone must not reject a request.
+    const mayCollect = !this.#isShortOfMemory && this.#samplesSinceMajor >= SAMPLES_BETWEEN_MAJOR
+    if (mayCollect && isTooLarge(this.#sampled, bytes)) this.sample(bytes)
     return this.#isShortOfMemory || isTooLarge(this.#sampled, bytes)
   }
 
@@ -108,16 +112,20 @@ export class ProcessMemoryMonitor implements MemoryMonitor {
     if (this.#trafficBytes > limitBytes * SAMPLE_TRAFFIC_SHARE) this.sample()
   }
 
-  /** Measures the memory use, and decides whether the member is short of memory. */
-  sample(): void {
+  /**
+   * Measures the memory use, and decides whether the member is short of memory. It first collects
+   * garbage that would cause a shortage, or reject a request of `requestBytes`.
+   */
+  sample(requestBytes = 0): void {
     this.#trafficBytes = 0
     const isMajorDue = ++this.#samplesSinceMajor >= SAMPLES_BETWEEN_MAJOR
     const { before, use, isMajor } = this.#collect({
       kind: 'sample',
       isMajorDue,
       isHeapFull: this.#isHeapFull,
+      requestBytes,
     })
-    if (isMajor) this.#samplesSinceMajor = 0
+    if (isMajor && !fitsAmply(use, requestBytes)) this.#samplesSinceMajor = 0
     this.#sampled = use
     // A collection must reach the lower threshold, or the next sample would force another.
     this.#isHeapFull = isHeapFull(use, this.#isHeapFull || isHeapFull(before, false))

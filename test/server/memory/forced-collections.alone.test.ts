@@ -1,9 +1,11 @@
-// Goal: a member pauses for a major collection only where garbage could get it killed. Method: the
-// memory checks of a server on a fake clock, with a given memory use and a spy on the collector.
-import { afterEach, beforeEach, expect, test, vi } from 'vitest'
+// Goal: a member pauses for a major collection only where garbage could get it killed, or a write
+// rejected. Method: the memory checks of a server on a fake clock, with a given memory use and a
+// spy on the collector.
+import { afterEach, beforeEach, expect, onTestFinished, test, vi } from 'vitest'
 import { MemoryBudget } from '../../../src/base/scheduling/memory-budget.js'
 import { anonymousBytes } from '../../../src/platform/process/memory-use.js'
 import { collectGarbage } from '../../../src/runtime/garbage-collection.js'
+import { ProcessMemoryMonitor } from '../../../src/server/memory/process-memory-monitor.js'
 import type { ServerParts } from '../../../src/server/run/server-parts.js'
 import { watchMemory } from '../../../src/server/run/watch-memory.js'
 import { MemoryLog } from '../../api/v2/memory-log.js'
@@ -71,4 +73,33 @@ test.each([
   const log = new MemoryLog()
   start(bytes / MIB, 50, true, log)
   expect(JSON.stringify(log.lines).includes('write 512MiB, not 512')).toBe(warns)
+})
+
+/** With a limit of 512 MiB, a shortage begins at 435 MiB, and a request of 1 MiB needs 24 MiB. */
+function rejections(request: number, garbagePeak: number, live: number): boolean[] {
+  const monitor = new ProcessMemoryMonitor(512 * MIB)
+  vi.mocked(collectGarbage).mockImplementation((type) => void (type === 'major' && use(live)))
+  onTestFinished(() => void vi.mocked(collectGarbage).mockReset())
+  vi.mocked(collectGarbage).mockClear()
+  return [1, 2, 3].map(() => {
+    use(garbagePeak)
+    monitor.sample()
+    return monitor.shouldReject(request * MIB)
+  })
+}
+
+test.each([
+  { request: 1, peak: 420 },
+  { request: 0, peak: 440 },
+])('garbage up to $peak MiB does not reject a write of $request MiB', ({ request, peak }) => {
+  expect(rejections(request, peak, 370)).toEqual([false, false, false])
+})
+
+test.each([
+  { request: 1, peak: 420, live: 415 },
+  { request: 1, peak: 420, live: 400 },
+  { request: 0, peak: 440, live: 420 },
+])('a collection from $peak to only $live MiB is not repeated at once', (row) => {
+  expect(rejections(row.request, row.peak, row.live).at(-1)).toBe(true)
+  expect(majorCount()).toBe(1)
 })

@@ -32,7 +32,12 @@ const measurement = fc
     canForceCollections,
   }))
 const occasion: fc.Arbitrary<Occasion> = fc.oneof(
-  fc.record({ kind: fc.constant('sample'), isMajorDue: fc.boolean(), isHeapFull: fc.boolean() }),
+  fc.record({
+    kind: fc.constant('sample'),
+    isMajorDue: fc.boolean(),
+    isHeapFull: fc.boolean(),
+    requestBytes: fc.nat(MIB / 4),
+  }),
   fc.record({ kind: fc.constant('headroom'), lowestBytes: fc.nat(160 * MIB) }),
   fc.record({ kind: fc.constant('allocation'), bytes: fc.nat(4 * MIB) }),
   fc.record({ kind: fc.constantFrom('pause', 'idle') }),
@@ -87,7 +92,7 @@ test('a sample collects the heap before garbage can start a shortage', () => {
     fc.property(measurement, (use) => {
       const isNeeded =
         use.canForceCollections && use.heapBytes <= 512 * MIB && (use.used > 85 || use.heap > 75)
-      const why = { kind: 'sample', isMajorDue: true, isHeapFull: false } as const
+      const why = { kind: 'sample', isMajorDue: true, isHeapFull: false, requestBytes: 0 } as const
       expect(collectionFor(why, 'whole', use)).toBe(isNeeded ? 'major' : undefined)
     }),
     runs,
