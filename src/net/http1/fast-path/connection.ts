@@ -126,7 +126,7 @@ class FastPathConnection implements Reply, ChunkWriter {
   #outgoing = ''
   /** Whether `#outgoing` is ASCII, which needs no UTF-8 encoding. */
   #isAscii = true
-  readonly #timer = setTimeout(() => this.#state === 'reading' && this.drop(), HTTP_IDLE_MS).unref()
+  readonly #timer = setTimeout(() => this.#onTimeout(), HTTP_IDLE_MS).unref()
   readonly #onData = (chunk: Buffer): void => this.#read(chunk)
   readonly #onDrain = (): void => this.#drained()
   readonly #onEnd = (): void => this.#ended()
@@ -170,6 +170,13 @@ class FastPathConnection implements Reply, ChunkWriter {
 
   drop(): void {
     this.#socket.destroy()
+  }
+
+  /** A slow client may still be reading a response. `AcceptedSockets` closes a stalled one. */
+  #onTimeout(): void {
+    if (this.#state !== 'reading') return
+    if (this.#socket.writableLength > 0) this.#timer.refresh()
+    else this.drop()
   }
 
   #read(chunk: Buffer): void {

@@ -1,0 +1,32 @@
+// Goal: the idle timeout never cuts off a response. Method: a fake clock, and a socket whose writes
+// complete when the test says so.
+import type { Socket } from 'node:net'
+import { Duplex } from 'node:stream'
+import { expect, onTestFinished, test, vi } from 'vitest'
+import { createFastPath } from '../../../../src/net/http1/fast-path/connection.js'
+import { HTTP_IDLE_MS } from '../../../../src/net/http1/serial-server.js'
+
+test('a connection is idle only once its response has been sent', async () => {
+  vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] })
+  onTestFinished(() => void vi.useRealTimers())
+  const socket = new Duplex({ read: () => undefined })
+  onTestFinished(() => void socket.destroy())
+  const written = new Promise<() => void>((resolve) => {
+    socket._write = (_chunk, _encoding, done) => resolve(done)
+  })
+  createFastPath({
+    keys: {
+      prefix: '/v2/keys',
+      respond: ({ reply }) => reply.send(200, [], [], 'value'),
+    },
+    access: () => [],
+    fallback: () => socket.destroy(),
+  })(socket as Socket)
+  socket.push('GET /v2/keys/a HTTP/1.1\r\nHost: localhost\r\n\r\n')
+  const completeWrite = await written
+  vi.advanceTimersByTime(2.5 * HTTP_IDLE_MS)
+  expect(socket.destroyed).toBe(false)
+  completeWrite()
+  vi.advanceTimersByTime(HTTP_IDLE_MS)
+  expect(socket.destroyed).toBe(true)
+})
