@@ -18,6 +18,7 @@ import { afterAll, beforeAll, expect, test } from 'vitest'
 import { type ClusterId, logIndex, memberId, term } from '../../../src/base/ids.js'
 import { METHODS } from '../../../src/client/methods.js'
 import { SimpleClient } from '../../../src/client/simple-client.js'
+import { chooseBackend } from '../../../src/cmd/etcdutl/rescue/choose-backend.js'
 import { MergedLog } from '../../../src/cmd/etcdutl/rescue/merged-log.js'
 import { conflictingIndex } from '../../../src/cmd/etcdutl/rescue/one-history.js'
 import {
@@ -209,6 +210,18 @@ test.each([
   const backup = { position: { index: 4, term } } as never
   const log = new MergedLog([survivor(1, [1, 1, 1, 1, 1], 2)], [backup])
   expect([log.entries.map(({ index }) => index), log.end]).toEqual([kept, kept.length])
+})
+
+test.each([
+  [2, 'backup'],
+  [4, 'own'],
+])('a backup of etcd 3.4 at entry 4 has no term; with commit %d, the base is: %s', async (commit, base) => {
+  const backend = (path: string, index: number) =>
+    ({ kind: 'bbolt', path, position: { index, term: 0 }, lostRows: [], gaps: [] }) as never
+  const survivors = [{ ...survivor(1, [1, 1, 1, 1, 1], commit), backends: [backend('own', 2)] }]
+  const backups = [backend('backup', 4)]
+  const { copy } = await chooseBackend(survivors, backups, new MergedLog(survivors, backups))
+  expect(copy.path).toBe(base)
 })
 
 test('without a quorum, the suggested command creates the new cluster', async () => {

@@ -1,7 +1,7 @@
 import { type BackendCopy, surveyBackend } from './backend-copy.js'
 import type { MergedLog } from './merged-log.js'
 import { RepairedBackend } from './repaired-backend.js'
-import type { Survivor } from './survivor.js'
+import { mayConflictWith, type Survivor } from './survivor.js'
 
 const emptyBackend = (kind: BackendCopy['kind']): Promise<BackendCopy> =>
   surveyBackend({ kind, path: 'the WAL', smallBuckets: [], rows: () => [] })
@@ -20,9 +20,11 @@ export async function chooseBackend(
   const reach = log.reachFrom(copies[0]?.position.index ?? 0)
   let best: RepairedBackend | undefined
   // A backup comes last, because its index may count the entries of a cluster before a restore.
+  const isLast = (copy: BackendCopy): boolean =>
+    backups.includes(copy) && !survivors.every((one) => mayConflictWith(one, copy))
   const candidates = copies
     .filter(({ position }) => log.reachFrom(position.index) === reach)
-    .sort((a, b) => Number(backups.includes(a)) - Number(backups.includes(b)))
+    .sort((a, b) => Number(isLast(a)) - Number(isLast(b)))
   for (const copy of candidates) {
     const repaired = new RepairedBackend(copy)
     for (const donor of copies) if (donor !== copy) await repaired.takeFromBackend(donor)

@@ -12,7 +12,7 @@ import { type BackendCopy, surveyBackend } from './backend-copy.js'
 import { boltSource } from './backend-sources.js'
 import { operationsOf, requestOf, writesOf } from './logged-writes.js'
 import { backendOf, isBehind, rowsDiffer } from './one-history.js'
-import { conflictWith, type Survivor } from './survivor.js'
+import { conflictWith, mayConflictWith, type Survivor } from './survivor.js'
 
 /** A snapshot file as it was given, and its plain copy if it is compressed or encrypted. */
 export interface BackupFile {
@@ -72,7 +72,10 @@ async function contradicts(backup: BackendCopy, survivor: Survivor): Promise<boo
   const conflict = conflictWith(survivor, backup)
   if (conflict !== undefined && conflict.index <= survivor.commit) return true
   const own = await backendOf(survivor)
-  const seemsLater = conflict !== undefined || backup.position.index > survivor.end.index
+  const seemsLater =
+    conflict !== undefined ||
+    mayConflictWith(survivor, backup) ||
+    backup.position.index > survivor.end.index
   if (seemsLater && lacksWrites(backup, survivor, own)) return true
   return isBehind(backup, own) || rowsDiffer(backup, own)
 }

@@ -52,6 +52,10 @@ export function conflictWith({ entries }: Survivor, { position }: BackendCopy): 
   return entries.find(({ index, term }) => index === position.index && term !== position.term)
 }
 
+/** Whether a backup may have replaced a log's uncommitted entries, but has no term to show it. */
+export const mayConflictWith = ({ commit }: Survivor, { position }: BackendCopy): boolean =>
+  position.term === 0 && position.index > commit
+
 /** Drops the uncommitted entries if a backup shows that the cluster has replaced them. */
 export function withoutReplacedEntries(one: Survivor, backups: readonly BackendCopy[]): Survivor {
   if (!backups.some((backup) => conflictWith(one, backup) !== undefined)) return one
