@@ -1,4 +1,5 @@
 /** Finds unknown keys of the configuration file that were meant to protect the member. */
+import { parseBoolean } from '../../cli/go-value.js'
 import { yamlPath } from '../flags/flag-definition.js'
 import { type FlagName, flagTable, type NamedFlag } from '../flags/flag-table.js'
 import { type YamlNode, YamlScalar } from '../yaml/go-yaml.js'
@@ -49,7 +50,9 @@ function intendedFlag(path: string): NamedFlag | undefined {
 
 function turnsOn(flag: NamedFlag, node: YamlNode): boolean {
   if (!(node instanceof YamlScalar)) return [...node.values()].some((one) => turnsOn(flag, one))
-  const text = typeof node.value === 'boolean' ? String(node.value) : node.text
+  const parsed = parseBoolean(node.text)
+  const value = flag.kind === 'boolean' && parsed.kind === 'value' ? parsed.value : node.value
+  const text = typeof value === 'boolean' ? String(value) : node.text
   return node.value !== null && !['', '*', flag.default].includes(text)
 }
 

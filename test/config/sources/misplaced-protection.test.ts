@@ -27,6 +27,7 @@ test.each([
 
 test.each([
   'client-cert-auth: false',
+  'client-cert-auth: "False"\nauto-tls: 0\nenable_v2: "True"',
   'client-cert-auth: no\ntrusted-ca-file:\nca-file: ""\npeer-cert-allowed-cn: []',
   `${CLIENT}: {tls-min-version: TLS1.2, host-whitelist: '*'}`,
   `client-cert-auth: true\n${CLIENT}: {client-cert-auth: true}`,
