@@ -1,5 +1,7 @@
 /** A user of the console in Chromium, whose connection can lose or delay chosen responses. */
 import type { Browser, Page, Request, Route } from 'playwright-core'
+import { expect } from 'vitest'
+import { jobResult } from '../interop/support/clients/browser.js'
 
 const WRITE = /request_put|request_delete_range/
 
@@ -33,6 +35,11 @@ export class ConsoleUser {
 
   readonly see = (text: string | RegExp) =>
     this.page.getByText(text).filter({ visible: true }).first().waitFor()
+
+  /** Waits for the newest job, whose result must start with `text`. */
+  async seeResult(text: string): Promise<void> {
+    expect((await jobResult(this.page)).slice(0, text.length)).toBe(text)
+  }
 
   /** Clicks an item of the menu "More". */
   async choose(name: string): Promise<void> {

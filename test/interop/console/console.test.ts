@@ -6,7 +6,7 @@ import { readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import type { Browser, Page } from 'playwright-core'
 import { afterAll, beforeAll, expect, test } from 'vitest'
-import { startBrowser } from '../support/clients/browser.js'
+import { jobResult, startBrowser } from '../support/clients/browser.js'
 import { Cluster } from '../support/cluster.js'
 import { OURS } from '../support/member-process.js'
 import { freePort } from '../support/ports.js'
@@ -145,12 +145,14 @@ describeWith(['daemon', 'chromium'], 'the console', () => {
     await press('Delete all…')
     await page.getByLabel('Type 3 to confirm').fill('3')
     await page.getByRole('dialog').getByRole('button', { name: 'Delete' }).click()
-    await see('3 keys deleted.')
+    expect(await jobResult(page)).toContain('3 keys deleted.')
     await put('locks/taken', 'theirs')
     await call('lease/revoke', { ID: revoked })
     await press('Undo…')
     await press('Restore')
-    await see('1 key restored. 1 key skipped, because its lease has expired: locks/revoked.')
+    expect(await jobResult(page)).toContain(
+      '1 key restored. 1 key skipped, because its lease has expired: locks/revoked.',
+    )
     const { kvs } = await call('kv/range', { key: base64('locks/'), range_end: base64('locks0') })
     expect(kvs).toMatchObject([
       { key: base64('locks/alive'), lease: alive },

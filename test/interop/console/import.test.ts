@@ -4,7 +4,7 @@ import { readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import type { Browser, Page } from 'playwright-core'
 import { afterAll, beforeAll, expect, test } from 'vitest'
-import { startBrowser } from '../support/clients/browser.js'
+import { jobResult, startBrowser } from '../support/clients/browser.js'
 import { Cluster } from '../support/cluster.js'
 import { describeWith } from '../support/requirements.js'
 import { putMany } from '../support/scenarios/many-keys.js'
@@ -47,7 +47,7 @@ describeWith(['daemon', 'chromium', 'etcd', 'etcdctl'], 'the import of the conso
     await page.getByRole('cell', { name: 'stays until it was seen' }).waitFor()
     await see('And 20 more keys.')
     await press('Write 120 keys')
-    await see('120 keys written.')
+    expect(await jobResult(page)).toBe('120 keys written.')
     expect(await storedAt('new/7')).toBe('value 7')
   })
 
@@ -74,7 +74,7 @@ describeWith(['daemon', 'chromium', 'etcd', 'etcdctl'], 'the import of the conso
     await see('0 new, 2 changed')
     await cluster.ctl(['put', 'new/2', 'theirs'])
     await press('Write 2 keys')
-    await see('0 of 2 keys were written.')
+    expect(await jobResult(page)).toContain('0 of 2 keys were written.')
     expect([await storedAt('new/1'), await storedAt('new/2')]).toEqual(['value 1', 'theirs'])
   })
 
@@ -107,7 +107,7 @@ describeWith(['daemon', 'chromium', 'etcd', 'etcdctl'], 'the import of the conso
     await press('Preview')
     await see('200 new, 0 changed, 0 unchanged.')
     await press('Write 200 keys')
-    await see('200 keys written.')
+    expect(await jobResult(page)).toBe('200 keys written.')
     expect(await storedAt(`${kind}/many/00007`)).toBe('newest')
 
     const saved = await readFile(file)
