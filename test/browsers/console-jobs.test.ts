@@ -121,15 +121,17 @@ describeWith(['daemon', 'chromium', 'etcd', 'etcdctl'], 'the jobs of the console
 
   test('a preview names an oversized value, and hides values on request', async () => {
     await put('o/secret', 'password')
-    const rows = [`o/huge,${'x'.repeat(1_600_000)}`, `o/large,${'x'.repeat(1_000_000)}`]
+    // The gateway rejects the first value by the size of the request's body, with another message.
+    const sizes = { giant: 3_300_000, huge: 1_600_000, large: 1_000_000 }
+    const rows = Object.entries(sizes).map(([name, bytes]) => `o/${name},${'x'.repeat(bytes)}`)
     await preview(Buffer.from(['key,value', ...rows, 'o/secret,passphrase'].join('\n')))
-    await user.see('1 key is left out: o/huge.')
+    await user.see('2 keys are left out: o/giant, o/huge.')
     expect(await stored('o/')).toEqual({ secret: 'password' })
     await user.page.getByLabel('Value previews').uncheck()
     expect(await user.page.locator('main').innerText()).not.toMatch(/password|passphrase/)
     await picture('import preview')
     await user.press('Write 2 keys')
-    await user.seeResult('2 keys written. 1 key is left out: o/huge.')
+    await user.seeResult('2 keys written. 2 keys are left out: o/giant, o/huge.')
   })
 
   test('a snapshot that etcd wrote is imported', async () => {
