@@ -137,7 +137,7 @@ describeWith(['daemon', 'chromium', 'etcdctl', 'nginx'], 'the claims of the cons
       await tab.press('Compact…')
       expect(await tab.dialog.getByLabel('Up to revision').inputValue()).toBe(header?.revision)
       await tab.submit('Compact')
-      await tab.dialog.waitFor({ state: 'detached' })
+      await tab.untilReloaded()
     }
     await tab.see('Compact…')
     // A tombstone contains its key, so long keys leave large tombstones.
@@ -155,6 +155,7 @@ describeWith(['daemon', 'chromium', 'etcdctl', 'nginx'], 'the claims of the cons
     await tab.see('Writes will still be rejected')
     await tab.keepPicture('disarm one alarm')
     await tab.submit('Cancel')
+    await tab.untilReloaded()
     await tab.press('Disarm all…')
     await tab.submit('Disarm')
     await tab.page.getByRole('heading', { name: 'Alarms' }).waitFor({ state: 'detached' })

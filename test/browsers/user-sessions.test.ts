@@ -100,6 +100,7 @@ describeWith(['daemon', 'chromium', 'etcdctl'], 'the sessions of the console', (
     await tab.press('Password…', tab.page.getByRole('row', { name: /^root root/ }))
     await tab.submit('Change', password)
     await tab.see('The password of root was changed.')
+    await tab.untilReloaded()
     await tab.press('Password…', tab.row('robot'))
     await tab.submit('Change', password)
     await tab.see('"robot" was created without a password')

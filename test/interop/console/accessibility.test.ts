@@ -71,6 +71,8 @@ describeWith(['daemon', 'chromium'], 'console accessibility', () => {
       'Delete all…',
     ]) {
       await page.getByRole('button', { name, exact: true }).click()
+      // A dialog for many keys opens only after it has counted them.
+      if (name.endsWith('…')) await page.getByRole('dialog').waitFor()
       await page.locator('main [aria-busy]').first().waitFor({ state: 'detached' })
       expect(await findings(page), name).toEqual([])
       if (name.endsWith('…')) await page.keyboard.press('Escape')

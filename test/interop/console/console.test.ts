@@ -287,6 +287,8 @@ describeWith(['daemon', 'chromium'], 'the console', () => {
       page.getByRole('dialog').getByRole('button', { name, exact: true }).click()
     const keys = `${url()}/v2/keys/team%20a`
     await open('#/v2')
+    // The previous directory and its buttons stay until the root has been read.
+    await page.getByRole('link', { name: 'folder/' }).waitFor()
     await press('New directory…')
     await field('Key').fill('/team a')
     await page.getByRole('spinbutton').fill('900')
@@ -327,8 +329,12 @@ describeWith(['daemon', 'chromium'], 'the console', () => {
     const name = 'it is 2'
     const [peer, client] = [await freePort(), await freePort()]
     const rowOf = (text: string) => page.getByRole('row').filter({ hasText: text })
-    const confirm = (action: string) =>
-      page.getByRole('dialog').getByRole('button', { name: action }).click({ timeout: 3000 })
+    const confirm = (action: string, options = {}) =>
+      page.getByRole('dialog').getByRole('button', { name: action }).click(options)
+    /** The dialog of an earlier attempt may close before the click, so a timeout is expected. */
+    const confirmIfOpen = async (action: string) => {
+      if (await page.getByRole('dialog').isVisible()) await confirm(action, { timeout: 3000 })
+    }
     await open('#/cluster')
     await press('Add a member…')
     await page.getByLabel('Name').fill(name)
@@ -349,14 +355,14 @@ describeWith(['daemon', 'chromium'], 'the console', () => {
       await page.getByRole('button', { name: `Promote ${name}` }).click()
       await see('2 voters and a quorum of 2.')
       await until('the learner is promoted', async () => {
-        if (await page.getByRole('dialog').isVisible()) await confirm('Promote')
+        await confirmIfOpen('Promote')
         return rowOf(name).getByText('follower').isVisible()
       })
       await page.getByRole('button', { name: `Remove ${name}` }).click()
       await page.getByRole('heading', { name: `Remove ${name}?` }).waitFor()
       await see('The cluster will have one voter')
       await until('the member is removed', async () => {
-        if (await page.getByRole('dialog').isVisible()) await confirm('Remove')
+        await confirmIfOpen('Remove')
         return (await rowOf(name).count()) === 0
       })
     } finally {
@@ -387,8 +393,8 @@ describeWith(['daemon', 'chromium'], 'the console', () => {
     await member?.stop()
     await page.getByText('This member is not responding.').waitFor()
     member?.start()
-    await page.getByText('This member is not responding.').waitFor({ state: 'hidden' })
     await cluster.healthy()
+    await page.locator('#gone').waitFor({ state: 'hidden' })
     complaints.length = 0
   })
 
@@ -405,7 +411,8 @@ describeWith(['daemon', 'chromium'], 'the console', () => {
     await press('Sign in')
     await see('"app" was created without a password')
     // As in etcd, this error has the gRPC code Unknown.
-    expect(complaints.pop()).toContain('status of 500')
+    const rejection = complaints.findLastIndex((text) => text.includes('status of 500'))
+    expect(complaints.splice(rejection, 1)).toEqual([expect.stringContaining('status of 500')])
     await page.getByLabel('User', { exact: true }).fill('root')
     await page.getByLabel('Password').fill('wrong')
     await press('Sign in')
