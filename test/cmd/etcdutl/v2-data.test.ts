@@ -200,9 +200,10 @@ test.each([
 })
 
 test.each([
-  [2, 'its history differs'],
-  [30, 'new'],
-])('a rescue does not drop %d v3 writes since a restore that only the WAL has', async (count, outcome) => {
+  [2, [], 'its history differs'],
+  [30, [], 'new'],
+  [3, ['leveldb', 'imported.db'], 'may be from before that restore'],
+])('a rescue does not drop %d v3 writes since a restore that only the WAL has', async (count, lost, outcome) => {
   const [name, file] = [`unflushed-${count}`, at(`unflushed-${count}.db`)]
   await using(`${name}-old`, async (etcd) => {
     for (let round = 0; round < 20; round++) await etcd.client().put('first', 'old')
@@ -215,6 +216,7 @@ test.each([
     cpSync(at(name), at(`${name}-killed`), { recursive: true })
   }
   await using(name, writeAndCopy, { backendBatchInterval: 3_600_000 })
+  for (const part of lost) rmSync(at(`${name}-killed/member/${part}`), { recursive: true })
   const read = async (etcd: Etcd) => (await etcd.client().get('first'))?.value
   const { error } = await etcdutl(
     'rescue',

@@ -58,9 +58,18 @@ export async function readBackup(
       ...(one.backends[0]?.position.membership.removed ?? []),
     ])
     if (!known.some((id) => ids.has(id))) throw new Error('it belongs to another cluster')
+    const hasBackend = survivors.some(({ backends }) => backends.length > 0)
     for (const survivor of survivors) {
+      const dataDir = shellWord(survivor.dataDir)
       if (await contradicts(backup, survivor))
-        throw new Error(`its history differs from that of ${shellWord(survivor.dataDir)}`)
+        throw new Error(`its history differs from that of ${dataDir}`)
+      if (!hasBackend && seemsLater(backup, survivor) && hasWritesSinceRestore(survivor, 0)) {
+        throw new Error(
+          `${dataDir} was restored and has no intact backend, so the backup may be from before ` +
+            'that restore, and would replace the later writes. If it is, omit the backup. ' +
+            'Otherwise use "etcdutl snapshot restore"',
+        )
+      }
     }
     return backup
   } catch (error) {
@@ -72,23 +81,29 @@ async function contradicts(backup: BackendCopy, survivor: Survivor): Promise<boo
   const conflict = conflictWith(survivor, backup)
   if (conflict !== undefined && conflict.index <= survivor.commit) return true
   const own = await backendOf(survivor)
-  const seemsLater =
-    conflict !== undefined ||
-    mayConflictWith(survivor, backup) ||
-    backup.position.index > survivor.end.index
-  if (seemsLater && lacksWrites(backup, survivor, own)) return true
+  if (seemsLater(backup, survivor) && lacksWrites(backup, survivor, own)) return true
   return isBehind(backup, own) || rowsDiffer(backup, own)
 }
+
+const seemsLater = (backup: BackendCopy, survivor: Survivor): boolean =>
+  conflictWith(survivor, backup) !== undefined ||
+  mayConflictWith(survivor, backup) ||
+  backup.position.index > survivor.end.index
 
 /**
  * Whether a backup has no revision for the writes that only the WAL of a restored member has. Such
  * a member counts its entries from 1 again, so a backup from before the restore can seem later.
  */
 function lacksWrites(backup: BackendCopy, survivor: Survivor, own: BackendCopy): boolean {
-  if (survivor.beginsEmpty || own.kind === 'fragments') return false
+  if (own.kind === 'fragments') return false
   const revisionOf = ({ revision, compaction }: BackendCopy): number =>
     Math.max(revision, compaction.scheduled)
   if (revisionOf(backup) > revisionOf(own)) return false
+  return hasWritesSinceRestore(survivor, own.position.index)
+}
+
+/** Whether the WAL begins with a restore, and writes a key after this index. */
+function hasWritesSinceRestore({ beginsEmpty, entries }: Survivor, index: number): boolean {
   const isWrite = (entry: Entry): boolean => writesOf(operationsOf(requestOf(entry))).length > 0
-  return survivor.entries.some((entry) => entry.index > own.position.index && isWrite(entry))
+  return !beginsEmpty && entries.some((entry) => entry.index > index && isWrite(entry))
 }
