@@ -90,8 +90,8 @@ const KINDS_BY_MESSAGE: readonly (readonly [RegExp, FailureKind])[] = [
   [/requested lease not found/, 'lease-not-found'],
   [/permission denied/, 'denied'],
   [/request is too large|too many operations in txn|message larger than max/, 'too-large'],
-  // A reverse proxy's limit on the request body, with gRPC and with JSON.
-  [/received from server: 413|HTTP 413|Request Entity Too Large/, 'too-large'],
+  // The JSON gateway's limit on the request body, and a reverse proxy's with gRPC and with JSON.
+  [/body is larger than|received from server: 413|HTTP 413|Request Entity Too Large/, 'too-large'],
 ]
 
 /** Classifies the message with which a member or a proxy rejected a request. */

@@ -97,7 +97,7 @@ function sizeCheck({ calls, signal }: PlanOptions): (change: GuardedChange) => P
 }
 
 const isTooLarge = ({ message }: CallFailure): boolean =>
-  kindOfRejection(message) === 'too-large' || /\b413\b|too large|body is larger/i.test(message)
+  kindOfRejection(message) === 'too-large' || /\b413\b|too large/i.test(message)
 
 /**
  * Applies the plan in transactions of bounded size. If a key has changed since the plan was made,
