@@ -3,13 +3,10 @@
 
 import { createHmac } from 'node:crypto'
 import { cpSync, mkdtempSync, readFileSync, renameSync, rmSync } from 'node:fs'
-import { connect as connectHttp2 } from 'node:http2'
 import { type AddressInfo, createServer, type Server } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { buffer } from 'node:stream/consumers'
 import { fileURLToPath } from 'node:url'
-import { gunzipSync } from 'node:zlib'
 import { afterAll, beforeAll, expect, test, vi } from 'vitest'
 import { errors } from '../../../src/base/errors.js'
 import { revision } from '../../../src/base/ids.js'
@@ -22,12 +19,7 @@ import type { Changes } from '../../../src/client/watch/changes.js'
 import { GrpcServer } from '../../../src/net/grpc/server.js'
 import { GrpcProxy, type GrpcProxyOptions } from '../../../src/proxy/grpc/grpc-proxy.js'
 import { MemberKv } from '../../../src/proxy/grpc/kv/kv-calls.js'
-import {
-  RangeRequest,
-  RangeResponse,
-  RequestOp,
-  WatchCreateRequest,
-} from '../../../src/wire/rpc.js'
+import { RangeRequest, RequestOp, WatchCreateRequest } from '../../../src/wire/rpc.js'
 import { MemoryLog } from '../../api/v2/memory-log.js'
 import { CALL_TIMEOUT_MS, startMember, type TestMember } from '../../client/test-member.js'
 import { expectWatchFrames } from '../../net/grpc/data-frames.js'
@@ -399,24 +391,5 @@ test('concurrent large reads that exceed the memory budget all complete, within 
     expect(kvs?.map((kv) => Buffer.from(kv.value).toString() === value)).toEqual([true, true, true])
   expect(peakBytes).toBeGreaterThan(900_000)
   expect(peakBytes).toBeLessThanOrEqual(2_000_000)
-  expect(memoryBudget.bytesOf('responses')).toBe(0)
-})
-
-test('a large response is compressed for a client that uses gzip', async () => {
-  await direct.put('zipped', 'v'.repeat(300_000))
-  const memoryBudget = new MemoryBudget(3_000_000)
-  const { endpoints, stop } = await startProxy({ memoryBudget })
-  const session = connectHttp2(`http://${endpoints[0]}`)
-  ends.push(stop, async () => session.destroy())
-  const call = session.request({
-    ':method': 'POST',
-    ':path': METHODS.range.path,
-    'content-type': 'application/grpc',
-    'grpc-encoding': 'gzip',
-  })
-  const request = RangeRequest.encode({ key: Buffer.from('zipped') })
-  const body = await buffer(call.end(Buffer.from([0, 0, 0, 0, request.length, ...request])))
-  expect(body[0], 'the compression flag').toBe(1)
-  expect(RangeResponse.decode(gunzipSync(body.subarray(5))).kvs[0]?.value).toHaveLength(300_000)
   expect(memoryBudget.bytesOf('responses')).toBe(0)
 })

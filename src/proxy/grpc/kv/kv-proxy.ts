@@ -72,11 +72,7 @@ export class KvProxy {
           const response = new ResponseReservation(this.#options.largeResponses, call)
           const onCancel = (listener: () => void): void => call.onCancel(listener)
           handle(decoded, Object.assign(callerOfStream(call), { onCancel, response })).then(
-            (bytes) => {
-              // Chunks are never compressed. A whole response counts as output instead.
-              if (call.metadata('grpc-encoding') === 'gzip') response.release()
-              call.reply(response.isEmpty ? bytes : response.chunksOf(bytes))
-            },
+            (bytes) => call.reply(response.isEmpty ? bytes : response.chunksOf(bytes)),
             (error) => {
               response.release()
               call.fail(ClientError.from(error))
