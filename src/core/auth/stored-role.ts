@@ -57,19 +57,18 @@ export class StoredRole {
    * Adds a permission, or changes the type of one with the same range. etcd compares only the first
    * permission with the same key, so another range that starts at that key is listed twice.
    */
-  grant(permission: Permission): 'added' | 'replaced' {
+  grant(permission: Permission): void {
     const held = this.#byKey.get(latin1FromBytes(permission.key)) ?? []
     const [first] = held
     this.#rowBytes += encodedBytesOf(permission)
     if (first === undefined || !isSameRange(first, permission)) {
       this.#append(permission)
       if (this.#allowedKeys !== undefined) allowAlso(this.#allowedKeys, permission)
-      return 'added'
+      return
     }
     this.#rowBytes -= encodedBytesOf(first)
     held[0] = permission
     this.#allowedKeys = undefined
-    return 'replaced'
   }
 
   /** Removes all permissions with this range. Returns whether there was one. */

@@ -11,14 +11,8 @@ import type {
   AuthUserAddRequest,
   AuthUserChangePasswordRequest,
 } from '../../wire/rpc.js'
-import { coverTogether, type KeyRange, type KeyRanges } from './key-ranges.js'
-import {
-  type AccessType,
-  type AllowedKeys,
-  allowAlso,
-  allowedKeysOf,
-  isRange,
-} from './permissions.js'
+import { coverTogether, type KeyRange } from './key-ranges.js'
+import { type AccessType, type AllowedKeys, allowedKeysOf, isRange } from './permissions.js'
 import { StoredRole } from './stored-role.js'
 import {
   type AuthRow,
@@ -84,8 +78,10 @@ interface Account {
 }
 
 const NO_PASSWORD = new Uint8Array(0)
-/** A check visits up to this many roles in turn. The permissions of more roles are merged. */
+/** A check visits up to this many roles in turn. A user with more gets the small ones merged. */
 const VISITED_ROLES_MAX = 16
+/** A larger role is never merged, because each of its users would hold a copy. */
+const MERGED_ROLE_BYTES_MAX = 512
 
 /**
  * Users, roles and permissions of the v3 API. They are the same on all members, since only Raft
@@ -96,8 +92,8 @@ export class V3AuthState implements AuthView {
   readonly #rows: AuthRows
   readonly #accounts = new Map<string, Account>()
   readonly #roles = new Map<string, StoredRole>()
-  /** The allowed keys of users with many roles, by name. Computed on first use. */
-  readonly #mergedKeys = new Map<string, AllowedKeys>()
+  /** The allowed keys of users with many roles, by name. Computed on first use in each revision. */
+  readonly #mergedKeys = new Map<string, readonly AllowedKeys[]>()
   /** The auth revision, shared with all account handles. */
   readonly #latest = { revision: 0 }
   /** The auth revision at which authentication was last disabled, as far as this member knows. */
@@ -211,12 +207,13 @@ export class V3AuthState implements AuthView {
 
   /** Whether a non-admin user has this access to a key. */
   mayTouchKey(name: string, key: string, access: AccessType): boolean {
-    return this.#allowedSets(name, access).some((set) => set.endAfter(key) !== undefined)
+    return this.#allowedKeysOf(name).some((keys) => keys[access].endAfter(key) !== undefined)
   }
 
   /** Whether a non-admin user has this access to all keys of a range. */
   mayTouchRange(name: string, range: KeyRange, access: AccessType): boolean {
-    return coverTogether(this.#allowedSets(name, access), range)
+    const sets = this.#allowedKeysOf(name).map((keys) => keys[access])
+    return coverTogether(sets, range)
   }
 
   enable(): ErrorCode | undefined {
@@ -254,7 +251,6 @@ export class V3AuthState implements AuthView {
     if (account === undefined) return 'USER_NOT_FOUND'
     account.handle.isDeleted = true
     this.#accounts.delete(name)
-    this.#mergedKeys.delete(name)
     this.#rows.deleteAuth('authUsers', account.user.name)
     this.#bumpRevision()
     return undefined
@@ -327,11 +323,7 @@ export class V3AuthState implements AuthView {
     if (role === undefined) return 'ROLE_NOT_FOUND'
     // Copy the bytes. They are views of a Raft entry, and would keep it in memory.
     const kept = { ...perm, key: perm.key.slice(), rangeEnd: perm.rangeEnd.slice() }
-    const isAdded = role.grant(kept) === 'added'
-    for (const [user, merged] of this.#mergedKeysWith(name)) {
-      if (isAdded) allowAlso(merged, kept)
-      else this.#mergedKeys.delete(user)
-    }
+    role.grant(kept)
     this.#putRole(role)
     this.#bumpRevision()
     return undefined
@@ -341,32 +333,26 @@ export class V3AuthState implements AuthView {
     const role = this.#roles.get(request.role)
     if (role === undefined) return 'ROLE_NOT_FOUND'
     if (!role.revoke(request)) return 'PERMISSION_NOT_GRANTED'
-    for (const [user] of this.#mergedKeysWith(request.role)) this.#mergedKeys.delete(user)
     this.#putRole(role)
     this.#bumpRevision()
     return undefined
   }
 
-  /** The sets that together hold the keys to which a user has this access. */
-  #allowedSets(name: string, access: AccessType): readonly KeyRanges[] {
-    const roles = this.rolesOf(name) ?? []
-    if (roles.length > VISITED_ROLES_MAX) {
-      const merged =
-        this.#mergedKeys.get(name) ??
-        allowedKeysOf(roles.flatMap((role) => this.permissionsOf(role) ?? []))
-      this.#mergedKeys.set(name, merged)
-      return [merged[access]]
-    }
-    const sets: KeyRanges[] = []
-    for (const role of roles) {
-      const allowed = this.#roles.get(role)?.allowedKeys[access]
-      if (allowed !== undefined) sets.push(allowed)
-    }
-    return sets
-  }
-
-  #mergedKeysWith(role: string): readonly (readonly [user: string, merged: AllowedKeys])[] {
-    return [...this.#mergedKeys].filter(([user]) => this.rolesOf(user)?.includes(role))
+  /** The sets that together hold the keys that a user may access. */
+  #allowedKeysOf(name: string): readonly AllowedKeys[] {
+    const known = this.#mergedKeys.get(name)
+    if (known !== undefined) return known
+    const roles = (this.rolesOf(name) ?? [])
+      .map((role) => this.#roles.get(role))
+      .filter((role) => role !== undefined)
+    if (roles.length <= VISITED_ROLES_MAX) return roles.map((role) => role.allowedKeys)
+    const isSmall = (role: StoredRole): boolean => role.row.length <= MERGED_ROLE_BYTES_MAX
+    const merged = [
+      allowedKeysOf(roles.filter(isSmall).flatMap((role) => role.permissions)),
+      ...roles.filter((role) => !isSmall(role)).map((role) => role.allowedKeys),
+    ]
+    this.#mergedKeys.set(name, merged)
+    return merged
   }
 
   #cacheUser(user: User, since?: number): void {
@@ -378,7 +364,6 @@ export class V3AuthState implements AuthView {
     const isAdmin = user.roles.includes(ROOT_ROLE)
     const name = nameOf(user)
     const before = this.#accounts.get(name)
-    this.#mergedKeys.delete(name)
     const handle = before?.handle ?? { passwordHash: '', isDeleted: false, latest: this.#latest }
     handle.passwordHash = latin1FromBytes(user.password)
     this.#accounts.set(name, {
@@ -404,6 +389,7 @@ export class V3AuthState implements AuthView {
   }
 
   #bumpRevision(): void {
+    this.#mergedKeys.clear()
     this.#latest.revision = ++this.#revision
     this.#put('auth', revisionRow(this.#revision))
   }

@@ -38,6 +38,17 @@ test('a check does not visit each of many roles', () => {
   expect(lookup).toHaveBeenCalledTimes(2)
 })
 
+test('a user with many roles gets no copy of a large role', () => {
+  const { auth, grant, mayWrite } = userWithRoles(20)
+  for (let at = 0; at < 1000; at++) grant('r0', `more${at}`)
+  auth.addUser(AuthUserAddRequest.create({ name: 'other', options: { noPassword: true } }))
+  auth.grantRole('other', 'r0')
+  expect(auth.mayTouchKey('other', 'more7/key', 'write')).toBe(true)
+  const add = vi.spyOn(KeyRanges.prototype, 'add')
+  expect([mayWrite('more7'), mayWrite('r19')]).toEqual([true, true])
+  expect(add.mock.calls.length).toBeLessThan(100)
+})
+
 test.each([5, 200])('the checks of a user with %i roles follow every change', (count) => {
   const { auth, addUser, grant, mayWrite } = userWithRoles(count)
   const steps: [change: () => unknown, prefix: string, isAllowed: boolean][] = [
