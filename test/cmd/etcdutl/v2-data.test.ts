@@ -242,6 +242,26 @@ test('a rescue accepts a later backup if the last writes of the WAL changed noth
   expect(await keysIn('unchanged-rescued')).toEqual(['early'])
 })
 
+test('a rescue without backends accepts a backup that one restored WAL continues', async () => {
+  await using('continued-old', (etcd) => save(etcd, 'continued-old.db'))
+  await restore(at('continued-old.db'), 'continued')
+  await using('continued', async (etcd) => {
+    await etcd.client().put('k', 'first')
+    cpSync(at('continued'), at('lagging'), { recursive: true })
+    await etcd.client().put('k', 'saved')
+    await save(etcd, 'continued.db')
+    await etcd.client().put('k', 'last')
+  })
+  const directories = [at('continued'), at('lagging')]
+  for (const one of directories)
+    for (const part of ['leveldb', 'imported.db'])
+      rmSync(join(one, 'member', part), { recursive: true })
+  const sources = [...directories, at('continued.db')]
+  const { error } = await etcdutl('rescue', ...sources, '--data-dir', at('continued-rescued'))
+  const read = async (etcd: Etcd) => (await etcd.client().get('k'))?.value
+  expect(error || (await using('continued-rescued', read))).toBe('last')
+})
+
 describe('a snapshot as member/snap/db', () => {
   test.each([false, true])('replaces an older v2 store; forced: %s', async (forceNewCluster) => {
     const name = `as-db-${forceNewCluster}`

@@ -58,12 +58,14 @@ export async function readBackup(
       ...(one.backends[0]?.position.membership.removed ?? []),
     ])
     if (!known.some((id) => ids.has(id))) throw new Error('it belongs to another cluster')
-    const hasBackend = survivors.some(({ backends }) => backends.length > 0)
+    const isUnverifiable = survivors.every(
+      (one) => one.backends.length === 0 && seemsLater(backup, one),
+    )
     for (const survivor of survivors) {
       const dataDir = shellWord(survivor.dataDir)
       if (await contradicts(backup, survivor))
         throw new Error(`its history differs from that of ${dataDir}`)
-      if (!hasBackend && seemsLater(backup, survivor) && hasWritesSinceRestore(survivor, 0)) {
+      if (isUnverifiable && hasWritesSinceRestore(survivor, 0)) {
         throw new Error(
           `${dataDir} was restored and has no intact backend, so the backup may be from before ` +
             'that restore, and would replace the later writes. If it is, omit the backup. ' +
