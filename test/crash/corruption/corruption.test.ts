@@ -62,6 +62,8 @@ async function serve(options: EtcdOptions = {}): Promise<Contents | Failure> {
   try {
     member = await members.start('m', {
       autoRepair: false,
+      // A periodic merge could find a corrupt row while a running member still waits for a leader.
+      backendBatchInterval: '1h',
       ...options,
       onEnd: (_, text) => (endMessage = text),
     })
