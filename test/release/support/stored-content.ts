@@ -1,7 +1,7 @@
 /** Writes every kind of data that a release can store, and checks that another version serves it unchanged. */
 import { expect } from 'vitest'
 import type { Cluster } from '../../interop/support/cluster.js'
-import type { MemberKind, MemberProcess } from '../../interop/support/member-process.js'
+import type { MemberProcess } from '../../interop/support/member-process.js'
 import {
   enableV2Auth,
   fillV2,
@@ -56,7 +56,7 @@ export class StoredContent {
   /** Creates v2 keys and users, a lease, v3 users and roles, an invite, a tenant, and the first round of keys. */
   async create({ withAuth }: Readonly<{ withAuth: boolean }>): Promise<void> {
     const member = this.#writer
-    const ctl = (command: string): Promise<string> => this.#ctl(member.options.kind, command)
+    const ctl = (command: string): Promise<string> => this.#ctl(member, command)
     this.#v2Index = await fillV2(member)
     await enableV2Auth(member)
     await this.#call(member, 'lease/grant', { ID: LEASE_ID, TTL: 3600 })
@@ -170,9 +170,11 @@ export class StoredContent {
     await expect(put).rejects.toThrow('tenant team has reached its limit')
   }
 
-  #ctl(kind: MemberKind, command: string): Promise<string> {
+  /** Uses only this member, because the etcdctl of 1.x cannot send a v2 user to a later release. */
+  #ctl(member: MemberProcess, command: string): Promise<string> {
     return this.#cluster.ctl([...this.rootFlags, ...command.split(' ')], {
-      program: etcdctlOf(kind),
+      program: etcdctlOf(member.options.kind),
+      at: member,
     })
   }
 
