@@ -309,7 +309,7 @@ export function assembleMember(options: MemberOptions): MemberParts {
     loop,
     exchange,
   })
-  const noSpace = new NoSpaceAlarm({ id, admission })
+  const noSpace = new NoSpaceAlarm({ id, admission, current })
   const tenants = new TenantRegistry({ clock, scheduler, hub, current, admission })
 
   // Leases.

@@ -36,17 +36,26 @@ export function failureOfThrown(thrown: unknown): RpcFailure {
   return { status: error.grpcStatus as GrpcStatus, message: error.message }
 }
 
+/** As in etcd, a client that has exceeded the quota finds the alarm active. */
+export function failWithoutSpace(
+  { member }: ServiceContext,
+  call: Pick<UnaryCall<never>, 'fail'>,
+  message?: string,
+): void {
+  member.whenNoSpaceSettled(() => call.fail(failureOf('NO_SPACE', message)))
+}
+
 /** Returns a callback that responds with a proposal's outcome and adds the response header. */
 export function replyWithOutcome<Init extends object>(
   context: ServiceContext,
   call: UnaryCall<Init>,
 ): (outcome: ProposalOutcome) => void {
   return (outcome) => {
-    if (outcome.kind === 'failed') call.fail(failureOfProposal(call, outcome))
-    else {
+    if (outcome.kind !== 'failed') {
       const header = context.member.header(outcome.revision)
       call.reply({ ...outcome.response, header } as unknown as Init)
-    }
+    } else if (outcome.code === 'NO_SPACE') failWithoutSpace(context, call, outcome.message)
+    else call.fail(failureOfProposal(call, outcome))
   }
 }
 

@@ -1,6 +1,7 @@
 import type { HistorySize } from '../../core/mvcc/key-index/history-sizes.js'
 import { recordBytes } from '../../store/segments/segment-format.js'
 import { AlarmRequest } from '../../wire/rpc.js'
+import type { CurrentState } from '../current-state.js'
 import type { MemberOptions } from '../member-options.js'
 import type { MemberSettings } from '../member-settings.js'
 import type { ReplicatedState } from '../replicated-state.js'
@@ -37,11 +38,16 @@ export const fitsQuota = (state: QuotaState, settings: QuotaSettings, bytes: num
 
 interface NoSpaceAlarmOptions extends Pick<MemberOptions, 'id'> {
   readonly admission: Pick<ProposalAdmission, 'propose'>
+  readonly current: Pick<CurrentState, 'state'>
 }
+
+/** Beyond this many waiting rejections, a write is rejected before the alarm is active. */
+const ALARM_WAITERS_MAX = 1024
 
 /** Raises this member's NOSPACE alarm in the cluster. */
 export class NoSpaceAlarm {
   readonly #options: NoSpaceAlarmOptions
+  readonly #waiters: (() => void)[] = []
   #isInFlight = false
 
   constructor(options: NoSpaceAlarmOptions) {
@@ -56,6 +62,14 @@ export class NoSpaceAlarm {
     const request = AlarmRequest.encode({ action: 'ACTIVATE', memberID, alarm: 'NOSPACE' })
     admission.propose('alarm', request, () => {
       this.#isInFlight = false
+      for (const done of this.#waiters.splice(0)) done()
     })
+  }
+
+  /** Calls `done` at once, unless an alarm is about to become active or its proposal to fail. */
+  whenSettled(done: () => void): void {
+    const isPending = this.#isInFlight && !this.#options.current.state.alarms.isActive('NOSPACE')
+    if (isPending && this.#waiters.length < ALARM_WAITERS_MAX) this.#waiters.push(done)
+    else done()
   }
 }

@@ -23,6 +23,7 @@ import {
 import { failureOfRead, failureWithoutEffect } from '../failures.js'
 import {
   failureOf,
+  failWithoutSpace,
   linearizeRead,
   replyWithOutcome,
   type ServiceContext,
@@ -165,7 +166,7 @@ function proposeWithinQuota(
     if (fitsQuota(member, cost)) member.propose(operation, encoded, done, caller, call)
     else {
       member.raiseNoSpace()
-      call.fail(failureOf('NO_SPACE'))
+      failWithoutSpace(context, call)
     }
   })
 }

@@ -5,7 +5,14 @@ import type { RpcMethod, UnaryCall } from '../../../ports/rpc.js'
 import type { Encodable } from '../../../wire/codec.js'
 import * as rpc from '../../../wire/rpc.js'
 import { checkKeysReadable, permissionSnapshot, proposeAllowed } from '../auth/permission-checks.js'
-import { bidiStream, failureOf, replyWithOutcome, type ServiceContext, unary } from '../method.js'
+import {
+  bidiStream,
+  failureOf,
+  failWithoutSpace,
+  replyWithOutcome,
+  type ServiceContext,
+  unary,
+} from '../method.js'
 import type { TimeToLiveOutcome } from '../served-member.js'
 import { asChunkedList } from './chunked-list.js'
 import { KeepAliveStream } from './keep-alive-stream.js'
@@ -25,7 +32,7 @@ export function leaseMethods(context: ServiceContext): RpcMethod[] {
         const encoded = rpc.LeaseGrantRequest.encode({ ID, TTL: request.TTL })
         if (!member.hasCapacityFor(0)) {
           member.raiseNoSpace()
-          call.fail(failureOf('NO_SPACE'))
+          failWithoutSpace(context, call)
           return
         }
         member.propose('leaseGrant', encoded, replyWithOutcome(context, call), caller, call)
