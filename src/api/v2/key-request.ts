@@ -63,8 +63,8 @@ const NANOS_PER_SECOND = 1_000_000_000n
 const NANOS_PER_MILLI = 1_000_000n
 
 /**
- * The time `seconds` from now in Unix nanoseconds, wrapping at 64 bits as in Go. It is always a
- * whole millisecond, which lets members tell our expirations from etcd's.
+ * The time `seconds` from now in Unix nanoseconds, wrapping at 64 bits as in Go. The clock has only
+ * milliseconds; see `DistinctExpiries`.
  */
 function expirationAfter(seconds: bigint, nowMs: number): bigint {
   const duration = BigInt.asIntN(64, seconds * NANOS_PER_SECOND)

@@ -19,10 +19,16 @@ const AS_ETCD = 1n
 export const markForMixedCluster = (operation: V2Operation): V2Operation =>
   operation.PrevExist === true ? { ...operation, Time: AS_ETCD } : operation
 
+/** Whether the request can be meant to update a directory, judging by this member's tree. */
+export const mayUpdateDirectory = (store: V2Store, request: V2Operation): boolean =>
+  request.PrevExist === true &&
+  request.Val === '' &&
+  (request.Dir || store.peek(request.Path) === undefined)
+
 /**
  * Whether the entry must behave as in etcd. An expiry with sub-millisecond precision was set by an
- * etcd member, because this program's clock has only milliseconds. An entry without an expiry does
- * not reveal its proposer, and is treated as this program's.
+ * etcd member, because this program updates directories with whole milliseconds. An entry without
+ * an expiry does not reveal its proposer, and is treated as this program's.
  */
 const isAsEtcd = ({ Time, Expiration }: V2Operation): boolean =>
   Time === AS_ETCD || Expiration % NANOS_PER_MILLI !== 0n

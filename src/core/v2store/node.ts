@@ -15,6 +15,7 @@ export interface Expiry {
 const MAP_CHILDREN_MAX = 4096
 
 const NANOS_PER_SECOND = 1_000_000_000n
+const NANOS_PER_MILLI = 1_000_000n
 
 /** Wall clock in unix milliseconds as nanoseconds. */
 const millisToNanos = (ms: number): bigint => BigInt(Math.round(ms * 1000)) * 1000n
@@ -89,7 +90,8 @@ export class TreeNode {
    */
   ttlSeconds(nowMs: number): number {
     if (this.expiry === undefined) return 0
-    const left = this.expiry.ns - millisToNanos(nowMs)
+    // The clock has only milliseconds, so a finer expiry would round a new TTL up by a second.
+    const left = this.expiry.ns - (this.expiry.ns % NANOS_PER_MILLI) - millisToNanos(nowMs)
     return Number(left / NANOS_PER_SECOND) + (left % NANOS_PER_SECOND > 0n ? 1 : 0)
   }
 

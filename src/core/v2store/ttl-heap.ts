@@ -6,7 +6,7 @@ import type { TreeNode } from './node.js'
 
 /**
  * The order of nodes with the same expiry depends on the heap's moves, which follow only from the
- * sequence of operations. Members that applied the same Raft log therefore agree.
+ * sequence of operations. Members therefore agree, unless one has loaded a snapshot.
  */
 export class TtlHeap {
   readonly #nodes: TreeNode[] = []

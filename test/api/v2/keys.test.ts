@@ -4,6 +4,7 @@
 import { connect } from 'node:net'
 import { text } from 'node:stream/consumers'
 import { afterEach, beforeEach, describe, expect, test } from 'vitest'
+import { V2Store } from '../../../src/core/v2store/store.js'
 import { FORM_BYTES_MAX } from '../../../src/net/http1/request/read-body.js'
 import { createLocalServer, type LocalServer } from './local-server.js'
 
@@ -83,10 +84,36 @@ describe('keys', () => {
 
   test('a TTL sets the expiration time, and wraps around as a signed 64-bit integer', async () => {
     server.source.now = Date.UTC(2026, 0, 1)
+    const within = (second: string) => expect.stringMatching(`^${second}\\.000\\d{1,6}Z$`)
     const short = await ask('PUT', '/t', 'value=1&ttl=10')
-    expect(short.json().node).toMatchObject({ expiration: '2026-01-01T00:00:10Z', ttl: 10 })
+    expect(short.json().node).toMatchObject({ expiration: within('2026-01-01T00:00:10'), ttl: 10 })
     const around = await ask('PUT', '/t', 'value=1&ttl=18446744073709551615')
-    expect(around.json().node).toMatchObject({ expiration: '2025-12-31T23:59:59Z', ttl: -1 })
+    expect(around.json().node).toMatchObject({ expiration: within('2025-12-31T23:59:59'), ttl: -1 })
+  })
+
+  test.each([
+    ['written', 'value=1&ttl=10'],
+    ['refreshed', 'prevExist=true&refresh=true&ttl=10'],
+  ])('keys %s in one millisecond expire alike after a snapshot', async (_name, form) => {
+    const nowMs = Date.UTC(2026, 0, 1)
+    server.source.now = nowMs
+    const paths = ['/d/a', '/c', '/d/b', '/b', '/a']
+    await ask('PUT', '/d', 'dir=true')
+    for (const path of paths) await ask('PUT', path, 'value=0')
+    for (const path of paths) await ask('PUT', path, form)
+    await ask('PUT', '/d', 'dir=true&prevExist=true&ttl=10')
+    const loaded = new V2Store()
+    loaded.recover(server.source.current.saveNoCopy())
+    const expired = (store: V2Store) =>
+      store.deleteExpiredKeys(BigInt(nowMs + 11_000) * 1_000_000n, nowMs).map(({ node }) => node)
+    expect(expired(loaded)).toEqual(expired(server.source.current))
+  })
+
+  test.each(['dir=true&', ''])('%sprevExist=true updates the TTL of a directory', async (dir) => {
+    server.source.current.set({ path: '/0/version', value: '3.5.0', nowMs: 0, isDirectory: false })
+    await ask('PUT', '/d', 'dir=true&ttl=5')
+    const updated = await ask('PUT', '/d', `${dir}prevExist=true&ttl=1000`)
+    expect(updated.json().node).toMatchObject({ dir: true, ttl: 1000 })
   })
 
   test('a prevIndex of 2^64 - 1 fails the comparison', async () => {

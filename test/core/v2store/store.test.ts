@@ -72,9 +72,9 @@ describe('set', () => {
 
   test('reports expiration and ttl, which a later set without a TTL removes', () => {
     const store = new V2Store()
-    const end = seconds(100) + 5n
+    const end = seconds(100) + 1_000_005n
     expect(set(store, '/t', 'x', { expirationNs: end })).toContain(
-      '"expiration":"2026-09-21T14:15:00.000000005Z","ttl":101,',
+      '"expiration":"2026-09-21T14:15:00.001000005Z","ttl":101,',
     )
     expect(store.hasTtlKeys).toBe(true)
     expect(set(store, '/t', 'y')).not.toMatch(/"value":"y"[^}]*expiration/)
