@@ -203,6 +203,7 @@ test.each([
   [2, [], 'its history differs'],
   [30, [], 'new'],
   [3, ['leveldb', 'imported.db'], 'may be from before that restore'],
+  [31, ['leveldb', 'imported.db'], 'may be from before that restore'],
 ])('a rescue does not drop %d v3 writes since a restore that only the WAL has', async (count, lost, outcome) => {
   const [name, file] = [`unflushed-${count}`, at(`unflushed-${count}.db`)]
   await using(`${name}-old`, async (etcd) => {

@@ -1,16 +1,18 @@
 import { join } from 'node:path'
+import { latin1FromBytes } from '../../../base/bytes/latin1.js'
 import { failureText } from '../../../base/failure-text.js'
 import { shellWord } from '../../../base/format/shell-word.js'
 import { CommandFailure } from '../../../cli/command-failure.js'
+import { KeyValue } from '../../../wire/mvccpb.js'
 import type { Entry } from '../../../wire/raftpb.js'
 import { isEncodedFile } from '../backend/encoded-file.js'
 import type { StoreAccess } from '../backend/file-lock.js'
 import { withTemporaryDirectory } from '../context/temporary-directory.js'
 import { decodeSnapshot } from '../snapshot/encoded-snapshot.js'
 import { verifySnapshotSum } from '../snapshot/snapshot-file.js'
-import { type BackendCopy, surveyBackend } from './backend-copy.js'
+import { type BackendCopy, forEachLiveRow, surveyBackend } from './backend-copy.js'
 import { boltSource } from './backend-sources.js'
-import { operationsOf, requestOf, writesOf } from './logged-writes.js'
+import { operationsOf, putsByKey, requestOf, writesOf } from './logged-writes.js'
 import { backendOf, isBehind, rowsDiffer } from './one-history.js'
 import { conflictWith, mayConflictWith, type Survivor } from './survivor.js'
 
@@ -58,18 +60,16 @@ export async function readBackup(
       ...(one.backends[0]?.position.membership.removed ?? []),
     ])
     if (!known.some((id) => ids.has(id))) throw new Error('it belongs to another cluster')
-    const isUnverifiable = survivors.every(
-      (one) => one.backends.length === 0 && seemsLater(backup, one),
-    )
+    const isUnverified = !(await isVerifiable(backup, survivors))
     for (const survivor of survivors) {
       const dataDir = shellWord(survivor.dataDir)
       if (await contradicts(backup, survivor))
         throw new Error(`its history differs from that of ${dataDir}`)
-      if (isUnverifiable && hasWritesSinceRestore(survivor, 0)) {
+      if (isUnverified && hasWritesSinceRestore(survivor, 0)) {
         throw new Error(
-          `${dataDir} was restored and has no intact backend, so the backup may be from before ` +
-            'that restore, and would replace the later writes. If it is, omit the backup. ' +
-            'Otherwise use "etcdutl snapshot restore"',
+          `${dataDir} has no intact backend, and its WAL may begin with a restore. The backup ` +
+            'may be from before that restore, and would replace the later writes. If it is, ' +
+            'omit the backup. Otherwise use "etcdutl snapshot restore"',
         )
       }
     }
@@ -77,6 +77,27 @@ export async function readBackup(
   } catch (error) {
     throw new CommandFailure(`cannot use the backup ${shellWord(path)}: ${failureText(error)}`)
   }
+}
+
+/** Whether a backend can be compared with the backup, or a WAL leads to it. */
+async function isVerifiable(backup: BackendCopy, survivors: readonly Survivor[]): Promise<boolean> {
+  if (survivors.some(({ backends }) => backends.length > 0)) return true
+  for (const survivor of survivors)
+    if (!seemsLater(backup, survivor) && (await hasLoggedPut(backup, survivor))) return true
+  return false
+}
+
+/** Whether the backup has a value that the WAL puts up to the backup's index, if it puts any. */
+async function hasLoggedPut(backup: BackendCopy, { entries }: Survivor): Promise<boolean> {
+  const puts = putsByKey(entries.filter(({ index }) => index <= backup.position.index))
+  let isFound = puts.size === 0
+  await forEachLiveRow(backup, (row) => {
+    if (isFound || row.isTombstone) return
+    const { key, value } = KeyValue.decode(row.value)
+    const logged = puts.get(latin1FromBytes(key)) ?? []
+    isFound = logged.some((put) => Buffer.compare(put.value, value) === 0)
+  })
+  return isFound
 }
 
 async function contradicts(backup: BackendCopy, survivor: Survivor): Promise<boolean> {
