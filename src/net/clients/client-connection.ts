@@ -29,11 +29,17 @@ export interface ConnectionOwner extends RecordOwner {
   onClosed(connection: ClientConnection): void
 }
 
-const connections = new WeakMap<object, ClientConnection>()
+/** Not a WeakMap, for the reason that `request-memory.ts` gives. */
+const CONNECTION = Symbol('client connection')
+interface Tracked {
+  [CONNECTION]?: ClientConnection
+  readonly origin?: Tracked
+}
 
 /** The connection of a socket, or of the socket that an in-memory socket represents. */
 export function connectionOf(socket: object): ClientConnection | undefined {
-  return connections.get(socket) ?? connections.get((socket as { origin: object }).origin)
+  const tracked: Tracked = socket
+  return tracked[CONNECTION] ?? tracked.origin?.[CONNECTION]
 }
 
 /**
@@ -72,16 +78,16 @@ export class ClientConnection {
   }
 
   /** Lets `connectionOf` find this connection, and closes it with the socket. */
-  bind(socket: Duplex): this {
-    connections.set(socket, this)
+  bind(socket: Duplex & Tracked): this {
+    socket[CONNECTION] = this
     if (socket.destroyed) this.close()
     else socket.once('close', () => this.close())
     return this
   }
 
   /** Counts the bytes of a socket that carries HTTP/1 requests of this connection. */
-  addHttpSocket(socket: CountingSocket): void {
-    connections.set(socket, this)
+  addHttpSocket(socket: CountingSocket & Tracked): void {
+    socket[CONNECTION] = this
     this.#sockets ??= new Map()
     this.#sockets.set(socket, { read: 0, written: 0 })
     socket.once('close', () => {

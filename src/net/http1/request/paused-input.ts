@@ -4,16 +4,20 @@ import type { MemoryBudget } from '../../../base/scheduling/memory-budget.js'
 /** A paused connection holds the rest of one read of 64 KiB, and Node.js buffers one more. */
 export const PAUSED_INPUT_BYTES = 128 * 1024
 
-/** A connection can pass from the fast path to Node's server. */
-const charged = new WeakSet<Duplex>()
+/**
+ * A connection can pass from the fast path to Node's server. Not a WeakSet, for the reason that
+ * `request-memory.ts` gives.
+ */
+const IS_CHARGED = Symbol('is charged')
+type MarkedSocket = Duplex & { [IS_CHARGED]?: true }
 
 /**
  * Reserves memory whenever the socket is paused, usually for pipelined requests, and closes the
  * connection if it does not fit. Idempotent.
  */
-export function chargePausedInput(budget: MemoryBudget, socket: Duplex): void {
-  if (charged.has(socket)) return
-  charged.add(socket)
+export function chargePausedInput(budget: MemoryBudget, socket: MarkedSocket): void {
+  if (socket[IS_CHARGED]) return
+  socket[IS_CHARGED] = true
   let isReserved = false
   // `resume` is emitted later, when the socket may be paused again.
   const update = (): void => {
