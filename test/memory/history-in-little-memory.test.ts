@@ -16,11 +16,6 @@ import { update } from './support/update-load.js'
 const LIMIT_BYTES = 512 * 1024 ** 2
 const KEY_BYTES = Number(process.env.HISTORY_KEY_BYTES ?? 3000)
 const KEYS = Number(process.env.HISTORY_KEYS ?? 200_000)
-/**
- * Bounds the load. A compaction begins about 20 MB before V8's heap is full,
- * and takes up to 2 s on a busy machine. The manual says that faster writes can be rejected.
- */
-const KEY_BYTES_PER_SECOND = 6_000_000
 const MEMBERS = Number(process.env.HISTORY_MEMBERS ?? 1)
 /** As the command `etcd` sets it. */
 const environment = { MALLOC_MMAP_THRESHOLD_: '131072' }
@@ -78,7 +73,7 @@ describeWith(['daemon'], 'history in little memory', () => {
     await update(client, {
       putCount: KEYS,
       putsPerTxn: 64,
-      putsPerSecond: Math.min(15_000, KEY_BYTES_PER_SECOND / KEY_BYTES),
+      putsPerSecond: 15_000,
       valueBytes: 10,
       keyAt: (at) => String(at).padStart(KEY_BYTES, '0'),
       deletes: true,
