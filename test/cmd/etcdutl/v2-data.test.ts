@@ -208,6 +208,7 @@ test.each([
   const [name, file] = [`unflushed-${count}`, at(`unflushed-${count}.db`)]
   await using(`${name}-old`, async (etcd) => {
     for (let round = 0; round < 20; round++) await etcd.client().put('first', 'old')
+    await etcd.client().put('k', 'new')
     await save(etcd, `${name}.db`)
   })
   await restore(file, name)
@@ -250,6 +251,7 @@ test('a rescue without backends accepts a backup that one restored WAL continues
     await etcd.client().put('k', 'first')
     cpSync(at('continued'), at('lagging'), { recursive: true })
     await etcd.client().put('k', 'saved')
+    await expect(etcd.client().put('unleased', 'failed', { lease: 7n })).rejects.toThrow('lease')
     await save(etcd, 'continued.db')
     await etcd.client().put('k', 'last')
   })

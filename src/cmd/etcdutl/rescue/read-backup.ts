@@ -12,7 +12,7 @@ import { decodeSnapshot } from '../snapshot/encoded-snapshot.js'
 import { verifySnapshotSum } from '../snapshot/snapshot-file.js'
 import { type BackendCopy, forEachLiveRow, surveyBackend } from './backend-copy.js'
 import { boltSource } from './backend-sources.js'
-import { operationsOf, putsByKey, requestOf, writesOf } from './logged-writes.js'
+import { lastWrites, operationsOf, requestOf, writesOf } from './logged-writes.js'
 import { backendOf, isBehind, rowsDiffer } from './one-history.js'
 import { conflictWith, mayConflictWith, type Survivor } from './survivor.js'
 
@@ -60,18 +60,18 @@ export async function readBackup(
       ...(one.backends[0]?.position.membership.removed ?? []),
     ])
     if (!known.some((id) => ids.has(id))) throw new Error('it belongs to another cluster')
-    const isUnverified = !(await isVerifiable(backup, survivors))
     for (const survivor of survivors) {
-      const dataDir = shellWord(survivor.dataDir)
       if (await contradicts(backup, survivor))
-        throw new Error(`its history differs from that of ${dataDir}`)
-      if (isUnverified && hasWritesSinceRestore(survivor, 0)) {
-        throw new Error(
-          `${dataDir} has no intact backend, and its WAL may begin with a restore. The backup ` +
-            'may be from before that restore, and would replace the later writes. If it is, ' +
-            'omit the backup. Otherwise use "etcdutl snapshot restore"',
-        )
-      }
+        throw new Error(`its history differs from that of ${shellWord(survivor.dataDir)}`)
+    }
+    const restored = survivors.find((one) => hasWritesSinceRestore(one, 0))
+    if (restored !== undefined && !(await isVerifiable(backup, survivors))) {
+      const dataDir = shellWord(restored.dataDir)
+      throw new Error(
+        `${dataDir} has no intact backend, and its WAL may begin with a restore. The backup ` +
+          'may be from before that restore, and would replace the later writes. If it is, ' +
+          'omit the backup. Otherwise use "etcdutl snapshot restore"',
+      )
     }
     return backup
   } catch (error) {
@@ -79,25 +79,29 @@ export async function readBackup(
   }
 }
 
-/** Whether a backend can be compared with the backup, or a WAL leads to it. */
+/** Whether a backend can be compared with the backup, or a WAL may lead to it. */
 async function isVerifiable(backup: BackendCopy, survivors: readonly Survivor[]): Promise<boolean> {
   if (survivors.some(({ backends }) => backends.length > 0)) return true
   for (const survivor of survivors)
-    if (!seemsLater(backup, survivor) && (await hasLoggedPut(backup, survivor))) return true
+    if (!seemsLater(backup, survivor) && !(await lacksLoggedPut(backup, survivor))) return true
   return false
 }
 
-/** Whether the backup has a value that the WAL puts up to the backup's index, if it puts any. */
-async function hasLoggedPut(backup: BackendCopy, { entries }: Survivor): Promise<boolean> {
-  const puts = putsByKey(entries.filter(({ index }) => index <= backup.position.index))
-  let isFound = puts.size === 0
+/** Whether the backup lacks a value that the WAL has certainly stored at the backup's index. */
+async function lacksLoggedPut(backup: BackendCopy, { entries }: Survivor): Promise<boolean> {
+  const covered = entries.filter(({ index }) => index <= backup.position.index)
+  // A put fails while an alarm is active, and if its lease has expired.
+  if (covered.some((entry) => requestOf(entry)?.operation === 'alarm')) return false
+  const unseen = new Map<string, Uint8Array>()
+  for (const [key, { put, isConditional }] of lastWrites(covered, []))
+    if (put !== undefined && put.lease === 0n && !isConditional) unseen.set(key, put.value)
   await forEachLiveRow(backup, (row) => {
-    if (isFound || row.isTombstone) return
     const { key, value } = KeyValue.decode(row.value)
-    const logged = puts.get(latin1FromBytes(key)) ?? []
-    isFound = logged.some((put) => Buffer.compare(put.value, value) === 0)
+    const name = latin1FromBytes(key)
+    const logged = unseen.get(name)
+    if (logged !== undefined && Buffer.compare(logged, value) === 0) unseen.delete(name)
   })
-  return isFound
+  return unseen.size > 0
 }
 
 async function contradicts(backup: BackendCopy, survivor: Survivor): Promise<boolean> {
