@@ -367,8 +367,8 @@ describe('messages', () => {
   })
 
   test('all replies of one event-loop iteration are sent in one write', async () => {
-    const state = new EchoState()
-    await start({ methods: echoMethods(state) })
+    // With a stopped clock, the quantum cannot end between two requests.
+    await start({ nowMs: () => 1_000 })
     const later = message(Note.encode({ text: 'later', count: 30 }))
     await client.sync()
     const [socket] = server.sockets
