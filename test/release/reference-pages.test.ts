@@ -13,23 +13,7 @@ const root = resolve(import.meta.dirname, '../..')
  * The intended removals. `name` matches the names that the test would report, which start with
  * their scope. A row has no effect once the next release is pinned.
  */
-const REMOVED: readonly Readonly<{ page: string; name: RegExp; reason: string }>[] = [
-  {
-    page: 'docs/man/etcdutl.1',
-    name: /downgrade\\-format/,
-    reason: 'every release that a member can roll back to reads data format 2',
-  },
-  {
-    page: 'docs/reference/errors.md',
-    name: /^ DELETION_TOO_LARGE$/,
-    reason: 'no release since 1.1.0 sends this error',
-  },
-  {
-    page: 'docs/reference/metrics.md',
-    name: /etcd_server_v2_unprotected/,
-    reason: 'v3 authentication protects the v2 API',
-  },
-]
+const REMOVED: readonly Readonly<{ page: string; name: RegExp; reason: string }>[] = []
 
 const COMMANDS_AND_FLAGS =
   /(?<scope>^\.SH .*(?:FLAGS|OPTIONS)|(?<=^\\fB)[a-z][^\n[<]*?(?= [[<]|\\fR))|(?<=^\\fB.*)\\-\\-(?:\w|\\-)+/gm
