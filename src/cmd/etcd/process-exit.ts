@@ -73,12 +73,14 @@ export function exitAsPid1(): never {
 
 /**
  * On a signal, shuts down gracefully and then re-raises it, as etcd does. Supervisors check that.
+ * Later signals are ignored: after Ctrl-C, a parent such as npm forwards a second SIGINT.
  */
 export function stopOnSignals(stop: () => Promise<void>, log: ProcessLog): void {
+  let isStopping = false
   for (const signal of SIGNALS) {
-    process.once(signal, () => {
-      // A repeated signal does not cut short the shutdown of PID 1.
-      if (process.pid === 1) process.on(signal, () => undefined)
+    process.on(signal, () => {
+      if (isStopping) return
+      isStopping = true
       log.info('received signal; shutting down', {
         signal: signal === 'SIGTERM' ? 'terminated' : 'interrupt',
       })
