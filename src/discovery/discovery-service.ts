@@ -4,6 +4,7 @@
  */
 
 import { createServer, type Server } from 'node:http'
+import type { Socket } from 'node:net'
 import { type FastifyInstance, type FastifyReply, type FastifyRequest, fastify } from 'fastify'
 import { isError } from '../base/any-realm.js'
 import { INT64, parseInteger } from '../cli/go-value.js'
@@ -216,7 +217,15 @@ export function createDiscoveryService(options: DiscoveryServiceOptions): Fastif
     },
   })
   const batcher = new AcceptBatcher(app.server, spareDescriptorCheck(app.server))
-  app.addHook('preClose', async () => batcher.closeDuplicates())
+  // `forceCloseConnections` misses a connection that has not completed its TLS handshake.
+  const sockets = new Set<Socket>()
+  app.server.on('connection', (socket) => {
+    sockets.add(socket.once('close', () => sockets.delete(socket)))
+  })
+  app.addHook('preClose', async () => {
+    await batcher.closeDuplicates()
+    for (const socket of sockets) socket.destroy()
+  })
   app.removeAllContentTypeParsers()
   app.addContentTypeParser('*', { parseAs: 'buffer' }, (_request, body, done) => done(null, body))
   app.setNotFoundHandler((request, reply) => {

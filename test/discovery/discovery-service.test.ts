@@ -1,6 +1,7 @@
 // Goal: the discovery service creates tokens, proxies key requests and watches, enforces limits,
 // and handles an unavailable cluster. Method: client requests to the service, backed by a minimal
 // keys server.
+import { once } from 'node:events'
 import {
   createServer,
   type IncomingMessage,
@@ -9,7 +10,7 @@ import {
   type ServerResponse,
 } from 'node:http'
 import { createServer as createTlsServer } from 'node:https'
-import type { AddressInfo } from 'node:net'
+import { type AddressInfo, connect } from 'node:net'
 import { afterEach, beforeEach, describe, expect, test } from 'vitest'
 import type { ClientTls } from '../../src/client/transport/tls.js'
 import { createDiscoveryService } from '../../src/discovery/discovery-service.js'
@@ -31,7 +32,10 @@ let close: () => Promise<void>
 
 async function serve(
   members: readonly URL[],
-  { tls, ...other }: Readonly<{ urlPrefix?: string; requestsMax?: number; tls?: ClientTls }> = {},
+  {
+    tls,
+    ...other
+  }: Readonly<{ urlPrefix?: string; requestsMax?: number; server?: Server; tls?: ClientTls }> = {},
 ): Promise<void> {
   const upstream = new KeysUpstream(members, tls)
   const app = createDiscoveryService({
@@ -269,6 +273,14 @@ describe('keys', () => {
     expect(await text('/health')).toBe('200 OK')
     expect(asked[1]).toBe(`DELETE /v2/keys/_etcd/registry/${TOKEN}?recursive=true `)
   })
+})
+
+test('a shutdown closes a connection that has not begun its TLS handshake', async () => {
+  await serve([keysUrl()], { server: createTlsServer({ cert: CERTIFICATE, key: KEY }) })
+  const silent = connect(Number(new URL(url).port), '127.0.0.1').resume()
+  await once(server, 'connection')
+  await Promise.all([close(), once(silent, 'close')])
+  expect(server.listening).toBe(false)
 })
 
 linuxTest('waiting connections are accepted in batches', async () => {
