@@ -300,6 +300,12 @@ const rescue: Command<Run> = {
       help: 'How much to increase the revision (default: enough that no revision is reused)',
     },
     identityFile,
+    {
+      name: 'skip-restore-check',
+      type: 'bool',
+      default: 'false',
+      help: 'Assume that the snapshot files are from after the last restore of the cluster',
+    },
   ],
   run: async (read, tools) => (await import('./rescue/rescue.js')).rescue(read, tools),
 }

@@ -144,7 +144,10 @@ test.each<[string, () => string[]]>([
   ['transactions and deletions from the WAL', () => [copyWith(overwrite(OPEN, '<a1>', '<c>'))]],
   ['the open segment from the WAL', () => [copyWith(remove(OPEN))]],
   ['an applied WAL entry from the backend', () => [copyWith(overwrite(WAL, '<c>'))]],
-  ['the backend from a backup and the WAL', () => [copyWith(remove('leveldb')), at('backup.db')]],
+  [
+    'the backend from a backup and the WAL',
+    () => [copyWith(remove('leveldb')), at('backup.db'), '--skip-restore-check'],
+  ],
   [
     'a segment from a backup that the WAL does not continue',
     () => [copyWith(remove(SEALED), overwrite(WAL, '<c>')), at('backup.db')],
@@ -158,6 +161,7 @@ test.each<[string, () => string[]]>([
     () => [
       ...['<b>', '<c>'].map((text) => copyWith(remove('leveldb'), overwrite(WAL, text))),
       at('backup.db'),
+      '--skip-restore-check',
     ],
   ],
 ])('recovers %s', async (_, sources) => {

@@ -230,6 +230,29 @@ test.each([
   expect(error || (await using(`${name}-rescued`, read))).toContain(outcome)
 })
 
+test('a rescue without backends rejects the restored backup, but accepts a repeated restore', async () => {
+  await using('leased-old', async (etcd) => {
+    for (let round = 0; round < 5; round++) await etcd.client().put('k', 'old')
+    await save(etcd, 'leased.db')
+  })
+  await restore(at('leased.db'), 'leased')
+  await using('leased', async (etcd) => {
+    const lease = await etcd.client().lease(3600)
+    for (let round = 0; round < 10; round++)
+      await etcd.client().put(`leased/${round}`, 'new', { lease: lease.id })
+  })
+  for (const part of ['leveldb', 'imported.db'])
+    rmSync(at('leased/member', part), { recursive: true })
+  const { error } = await etcdutl('rescue', at('leased'), at('leased.db'))
+  expect(error).toContain('may be from before that restore')
+
+  await restore(at('leased.db'), 'leased-again')
+  await etcdutl('rescue', at('leased'), at('leased-again'), '--data-dir', at('leased-rescued'))
+  const read = (etcd: Etcd) =>
+    Promise.all(['k', 'leased/0'].map(async (key) => (await etcd.client().get(key))?.value))
+  expect(await using('leased-rescued', read)).toEqual(['old', 'new'])
+})
+
 test('a rescue accepts a later backup if the last writes of the WAL changed nothing', async () => {
   const writeAndSave = async (etcd: Etcd) => {
     await etcd.client().delete('missing')
@@ -244,7 +267,7 @@ test('a rescue accepts a later backup if the last writes of the WAL changed noth
   expect(await keysIn('unchanged-rescued')).toEqual(['early'])
 })
 
-test('a rescue without backends accepts a backup that one restored WAL continues', async () => {
+test('a rescue without backends accepts a backup after a restore with --skip-restore-check', async () => {
   await using('continued-old', (etcd) => save(etcd, 'continued-old.db'))
   await restore(at('continued-old.db'), 'continued')
   await using('continued', async (etcd) => {
@@ -259,7 +282,8 @@ test('a rescue without backends accepts a backup that one restored WAL continues
   for (const one of directories)
     for (const part of ['leveldb', 'imported.db'])
       rmSync(join(one, 'member', part), { recursive: true })
-  const sources = [...directories, at('continued.db')]
+  const sources = [...directories, at('continued.db'), '--skip-restore-check']
+  expect((await etcdutl('rescue', ...sources)).out).toContain('--skip-restore-check')
   const { error } = await etcdutl('rescue', ...sources, '--data-dir', at('continued-rescued'))
   const read = async (etcd: Etcd) => (await etcd.client().get('k'))?.value
   expect(error || (await using('continued-rescued', read))).toBe('last')

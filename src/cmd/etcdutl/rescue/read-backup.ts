@@ -1,18 +1,16 @@
 import { join } from 'node:path'
-import { latin1FromBytes } from '../../../base/bytes/latin1.js'
 import { failureText } from '../../../base/failure-text.js'
 import { shellWord } from '../../../base/format/shell-word.js'
 import { CommandFailure } from '../../../cli/command-failure.js'
-import { KeyValue } from '../../../wire/mvccpb.js'
 import type { Entry } from '../../../wire/raftpb.js'
 import { isEncodedFile } from '../backend/encoded-file.js'
 import type { StoreAccess } from '../backend/file-lock.js'
 import { withTemporaryDirectory } from '../context/temporary-directory.js'
 import { decodeSnapshot } from '../snapshot/encoded-snapshot.js'
 import { verifySnapshotSum } from '../snapshot/snapshot-file.js'
-import { type BackendCopy, forEachLiveRow, surveyBackend } from './backend-copy.js'
+import { type BackendCopy, surveyBackend } from './backend-copy.js'
 import { boltSource } from './backend-sources.js'
-import { lastWrites, operationsOf, requestOf, writesOf } from './logged-writes.js'
+import { operationsOf, requestOf, writesOf } from './logged-writes.js'
 import { backendOf, isBehind, rowsDiffer } from './one-history.js'
 import { conflictWith, mayConflictWith, type Survivor } from './survivor.js'
 
@@ -48,6 +46,7 @@ export async function readBackup(
   { path, decoded }: BackupFile,
   survivors: readonly Survivor[],
   access: StoreAccess,
+  skipsRestoreCheck: boolean,
 ): Promise<BackendCopy> {
   try {
     if (decoded === undefined) await verifySnapshotSum(path)
@@ -64,44 +63,27 @@ export async function readBackup(
       if (await contradicts(backup, survivor))
         throw new Error(`its history differs from that of ${shellWord(survivor.dataDir)}`)
     }
-    const restored = survivors.find((one) => hasWritesSinceRestore(one, 0))
-    if (restored !== undefined && !(await isVerifiable(backup, survivors))) {
-      const dataDir = shellWord(restored.dataDir)
-      throw new Error(
-        `${dataDir} has no intact backend, and its WAL may begin with a restore. The backup ` +
-          'may be from before that restore, and would replace the later writes. If it is, ' +
-          'omit the backup. Otherwise use "etcdutl snapshot restore"',
-      )
-    }
+    if (!skipsRestoreCheck) assertComparable(survivors)
     return backup
   } catch (error) {
     throw new CommandFailure(`cannot use the backup ${shellWord(path)}: ${failureText(error)}`)
   }
 }
 
-/** Whether a backend can be compared with the backup, or a WAL may lead to it. */
-async function isVerifiable(backup: BackendCopy, survivors: readonly Survivor[]): Promise<boolean> {
-  if (survivors.some(({ backends }) => backends.length > 0)) return true
-  for (const survivor of survivors)
-    if (!seemsLater(backup, survivor) && !(await lacksLoggedPut(backup, survivor))) return true
-  return false
-}
-
-/** Whether the backup lacks a value that the WAL has certainly stored at the backup's index. */
-async function lacksLoggedPut(backup: BackendCopy, { entries }: Survivor): Promise<boolean> {
-  const covered = entries.filter(({ index }) => index <= backup.position.index)
-  // A put fails while an alarm is active, and if its lease has expired.
-  if (covered.some((entry) => requestOf(entry)?.operation === 'alarm')) return false
-  const unseen = new Map<string, Uint8Array>()
-  for (const [key, { put, isConditional }] of lastWrites(covered, []))
-    if (put !== undefined && put.lease === 0n && !isConditional) unseen.set(key, put.value)
-  await forEachLiveRow(backup, (row) => {
-    const { key, value } = KeyValue.decode(row.value)
-    const name = latin1FromBytes(key)
-    const logged = unseen.get(name)
-    if (logged !== undefined && Buffer.compare(logged, value) === 0) unseen.delete(name)
-  })
-  return unseen.size > 0
+/**
+ * Throws if only a backend could show that a backup is from after a restore. The WAL cannot: its
+ * indexes start again, and it does not record which writes succeeded.
+ */
+function assertComparable(survivors: readonly Survivor[]): void {
+  const restored = survivors.find(({ beginsEmpty }) => !beginsEmpty)
+  if (restored === undefined || survivors.some(({ backends }) => backends.length > 0)) return
+  throw new Error(
+    `${shellWord(restored.dataDir)} has no intact backend, and its WAL may begin with a restore. ` +
+      'The backup may be from before that restore, and would replace the later writes. ' +
+      'If it was taken later, or there was no restore, add --skip-restore-check. ' +
+      'If the cluster was restored from it, repeat that restore into a new directory, with the ' +
+      'same flags and revision bump, and pass that directory instead. If it is older, omit it',
+  )
 }
 
 async function contradicts(backup: BackendCopy, survivor: Survivor): Promise<boolean> {

@@ -127,6 +127,7 @@ function rescueCommandOf(
     ['--data-dir', dataDir],
     ...given.map((name) => [`--${name}`, String(values.valueOf(name))]),
     ...values.list('identity-file').map((path) => ['--identity-file', path]),
+    values.isOn('skip-restore-check') ? ['--skip-restore-check'] : [],
   ]
   return shellCommand(['etcdutl', 'rescue', ...flags.flat(), ...positional(...words)])
 }
@@ -179,7 +180,10 @@ async function rescueFrom(
     const why = unreadable.map(({ dataDir, why: reason }) => `${dataDir}: ${reason}`).join('; ')
     throw new CommandFailure(`no directory can be read: ${visibleText(why)}`)
   }
-  const backups = await Promise.all(files.map((file) => readBackup(file, survivors, tools)))
+  const skipsRestoreCheck = values.isOn('skip-restore-check')
+  const backups = await Promise.all(
+    files.map((file) => readBackup(file, survivors, tools, skipsRestoreCheck)),
+  )
   if (values.text('data-dir') === '') {
     const readable = args.filter((word) => !unreadable.some(({ dataDir }) => dataDir === word))
     const rescueCommand = rescueCommandOf(read, newest, readable)
