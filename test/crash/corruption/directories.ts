@@ -88,10 +88,18 @@ export const DIRECTORIES: Record<string, (members: Members) => Promise<Directory
   'a fresh member': async (members) => ({ contents: await contentsOf(await filled(members)) }),
 
   'a member with a purged WAL': async (members) => {
-    const contents = await contentsOf(await filled(members, SNAPSHOTS))
-    await members.stopAll()
-    expect(readdirSync(join(members.dataDir('m'), 'member/wal')).join()).not.toMatch(/0{16}-/)
-    return { contents }
+    const member = await filled(members, SNAPSHOTS)
+    const isPurged = () =>
+      !readdirSync(join(members.dataDir('m'), 'member/wal')).some((name) => /^0{16}-/.test(name))
+    // The purge follows a snapshot, which is saved in the background and may need further entries.
+    await vi.waitUntil(
+      async () => {
+        if (!isPurged()) await remove(member, 'missing')
+        return isPurged()
+      },
+      { timeout: 30_000, interval: 200 },
+    )
+    return { contents: await contentsOf(member) }
   },
 
   'a member killed before a backend flush': async (members) => {
