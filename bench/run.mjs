@@ -30,7 +30,7 @@ function printRow({ name, durationSeconds, measurements, failure }) {
 }
 
 if (!existsSync(PEER.command[0]))
-  fail('no etcd to compare with: run test/external/etcd.sh .tmp/gobin 3.7')
+  fail('no etcd to compare with: run test/suites/external/etcd.sh .tmp/gobin 3.7')
 const rows = ROWS.filter(({ name, isLong }) =>
   only === undefined ? isFull || !isLong : name.toLowerCase().includes(only),
 )

@@ -1,5 +1,5 @@
 # Generated from the Helm chart in examples/helm. To update:
-# UPDATE_GOLDEN=1 npx vitest run --project interop test/interop/operations/helm-chart.test.ts
+# UPDATE_GOLDEN=1 npx vitest run --project interop test/suites/interop/operations/helm-chart.test.ts
 #
 # Three members with a volume each. Your nodes must be able to pull the image. See docs/operate/kubernetes.md.
 # Clients connect to https://etcd-client:2379 with a certificate signed by the CA. The Secret etcd-tls contains ca.crt, tls.crt

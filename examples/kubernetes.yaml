@@ -1,5 +1,5 @@
 # Generated from the Helm chart in examples/helm. To update:
-# UPDATE_GOLDEN=1 npx vitest run --project interop test/interop/operations/helm-chart.test.ts
+# UPDATE_GOLDEN=1 npx vitest run --project interop test/suites/interop/operations/helm-chart.test.ts
 #
 # Three members with a volume each. Your nodes must be able to pull the image. See docs/operate/kubernetes.md.
 # Clients connect to http://etcd-client:2379. For TLS, see kubernetes-tls.yaml.

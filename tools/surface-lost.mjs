@@ -1,7 +1,7 @@
 /**
  * Lists what a release offered and the current program does not. Exits with 1 if anything is lost.
  *
- * Usage: node tools/surface-lost.mjs NOW                    compares with every surface in test/release/releases.txt
+ * Usage: node tools/surface-lost.mjs NOW                    compares with every surface in test/suites/release/releases.txt
  *        node tools/surface-lost.mjs RELEASED NOW CHANGES   compares with one recorded surface
  *
  * RELEASED and NOW are outputs of tools/surface.sh. CHANGES lists intended differences as `SECTION | LINE | REASON`, where

@@ -45,5 +45,5 @@ jobs:
       - run: npm start -- --version
         # PowerShell would remove the `--`.
         shell: bash
-      - run: node test/packaging/support/embedded-members.cjs
+      - run: node test/suites/packaging/support/embedded-members.cjs
       - run: npm test -- --project slow

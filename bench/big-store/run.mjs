@@ -55,7 +55,7 @@ function printResults(scenario, { etcd, ours }) {
 const pairOf = ([etcd, ours]) => `${etcd} / ${ours}`
 
 if (options.etcd && !existsSync(PEER.command[0]))
-  fail('no etcd to compare with: run test/external/etcd.sh .tmp/gobin 3.7, or use --no-etcd')
+  fail('no etcd to compare with: run test/suites/external/etcd.sh .tmp/gobin 3.7, or use --no-etcd')
 const directory = resolve(options.directory ?? scratchFile(''), `big-store-${process.pid}`)
 const parent = resolve(directory, '..')
 mkdirSync(parent, { recursive: true })

@@ -105,7 +105,7 @@ if (options.seconds <= DETECTION_SECONDS) fail(`--seconds must be more than ${DE
 if (options.baseline !== undefined && !existsSync(options.baseline))
   fail(`--baseline ${options.baseline} does not exist`)
 if (options.etcd && !existsSync(PEER.command[0]))
-  fail('no etcd to compare with: run test/external/etcd.sh .tmp/gobin 3.7, or use --no-etcd')
+  fail('no etcd to compare with: run test/suites/external/etcd.sh .tmp/gobin 3.7, or use --no-etcd')
 
 async function compareFaults(faults) {
   if (clients.includes('python') && spawnSync(PYTHON, ['-c', 'import grpc']).status !== 0)

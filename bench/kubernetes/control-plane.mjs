@@ -83,7 +83,7 @@ export async function withControlPlane(kind, work, { isUncached = false } = {}) 
     closeSync(output)
     await once(child, 'spawn').catch((cause) => {
       throw new Error(
-        `Cannot start ${name}. Build it with test/external/kubernetes.sh, and put it on the PATH.`,
+        `Cannot start ${name}. Build it with test/suites/external/kubernetes.sh, and put it on the PATH.`,
         { cause },
       )
     })

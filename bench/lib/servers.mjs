@@ -15,7 +15,7 @@ const V2_PROGRAM = '/usr/bin/etcd'
 const directories = [join(root, '.tmp', 'gobin'), ...(process.env.PATH ?? '').split(delimiter)]
 
 /**
- * The newest etcd that test/external/etcd.sh built, in .tmp/gobin or on the PATH. BENCH_PEER names
+ * The newest etcd that test/suites/external/etcd.sh built, in .tmp/gobin or on the PATH. BENCH_PEER names
  * another program, such as an earlier version of ours.
  */
 const newest = ['3.7', '3.6', '3.5']

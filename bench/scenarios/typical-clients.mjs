@@ -2,7 +2,7 @@
  * Typical workloads of Go clients, compared with etcd: one sequential client, dozens of clients,
  * Kubernetes objects, watch events during large reads, and the CPU use of idle members. Each round
  * starts a new three-member cluster of each server; the results are medians. Needs go-client on the
- * PATH (test/external/go-client.sh). BENCH_PEER names the program to compare with.
+ * PATH (test/suites/external/go-client.sh). BENCH_PEER names the program to compare with.
  */
 import { execFile } from 'node:child_process'
 import { promisify } from 'node:util'

@@ -1,6 +1,6 @@
 /**
  * Interface to the file system: node:fs in production, and in tests a simulated disk that can lose
- * power. Types only; the contract is test/contract/disk.contract.ts.
+ * power. Types only; the contract is test/suites/contract/disk.contract.ts.
  *
  * Metadata operations are synchronous and throw DiskError. They block on a hung disk, so a
  * running member uses `discard`, `isLazy` and the `Async` variants. Callbacks are called once and

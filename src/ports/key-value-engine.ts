@@ -1,6 +1,6 @@
 /**
  * Interface to the ordered key-value engine under the backend: LevelDB in production, a sorted map
- * in the simulator. Types only; the contract is test/contract/key-value-engine.contract.ts.
+ * in the simulator. Types only; the contract is test/suites/contract/key-value-engine.contract.ts.
  *
  * Slow operations complete through a callback, which is called once and never synchronously.
  */

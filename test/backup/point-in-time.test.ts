@@ -25,7 +25,7 @@ import { counterOf, type StoredRows } from '../../src/cmd/etcdutl/backend/stored
 import { runUtl } from '../../src/cmd/etcdutl/etcdutl-main.js'
 import { Etcd } from '../../src/server/etcd.js'
 import { MemoryLog } from '../api/v2/memory-log.js'
-import { Prng } from '../simulation/world/prng.js'
+import { Prng } from '../suites/simulation/world/prng.js'
 
 const base = join(import.meta.dirname, '../../.tmp')
 mkdirSync(base, { recursive: true })

@@ -27,7 +27,7 @@ import { openDatabase } from '../../src/cmd/etcdutl/backend/open-backend.js'
 import { counterOf } from '../../src/cmd/etcdutl/backend/stored-rows.js'
 import { TOMBSTONE_KEY_BYTES } from '../../src/core/mvcc/row-key.js'
 import { KeyValue } from '../../src/wire/mvccpb.js'
-import { Prng } from '../simulation/world/prng.js'
+import { Prng } from '../suites/simulation/world/prng.js'
 import { testSeed } from '../support/test-seed.mjs'
 import { etcdutl, type TimelineJson } from './run-etcdutl.js'
 import {

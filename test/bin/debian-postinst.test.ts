@@ -1,6 +1,6 @@
 // Goal: the Debian package moves /var/lib/etcd only after the member has stopped. Method: run
 // postinst on temporary paths, with a `systemctl` that records whether the data has moved when it is
-// told to stop. test/packaging/debian-package.test.ts has a real systemd.
+// told to stop. test/suites/packaging/debian-package.test.ts has a real systemd.
 import { execFileSync } from 'node:child_process'
 import { mkdirSync, mkdtempSync, readFileSync, readlinkSync, rmSync, writeFileSync } from 'node:fs'
 import { join, resolve } from 'node:path'

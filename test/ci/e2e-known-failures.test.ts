@@ -5,7 +5,8 @@ import { resolve } from 'node:path'
 import { expect, test } from 'vitest'
 
 const cwd = resolve(import.meta.dirname, '../..')
-const SCRIPT = '. test/external/e2e-known-failures.sh; known_failure "$1" "$2" "$3" <(echo "$4")'
+const SCRIPT =
+  '. test/suites/external/e2e-known-failures.sh; known_failure "$1" "$2" "$3" <(echo "$4")'
 const LIVEZ = 'TestHTTPLivezReadyzHandler'
 
 test.runIf(process.platform === 'linux').each([

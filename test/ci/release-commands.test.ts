@@ -14,7 +14,7 @@ const COPIED = [
   ...places.keys(),
   'CHANGELOG.md',
   'docs/operate/upgrade.md',
-  'test/release/releases.txt',
+  'test/suites/release/releases.txt',
   'test/golden',
   'tools',
 ]

@@ -10,7 +10,7 @@ const PRINT_COMMANDS = `import { SUITES } from './tools/release-check/suites.mjs
 for (const { isOptional, command } of SUITES) if (!isOptional) console.log(command)`
 
 test('every slow interop file exists, and is in a standard suite', () => {
-  const files = readFileSync(join(root, 'test/interop/slow-files.txt'), 'utf8')
+  const files = readFileSync(join(root, 'test/suites/interop/slow-files.txt'), 'utf8')
     .trim()
     .split(/\r?\n/)
   expect(files.filter((file) => !existsSync(join(root, file)))).toEqual([])

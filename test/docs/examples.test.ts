@@ -1,6 +1,6 @@
 /**
  * Goal: the examples in the programming manuals are correct. Method: type-check each as a strict
- * TypeScript program against the built package. test/interop checks that they run and print the
+ * TypeScript program against the built package. test/suites/interop checks that they run and print the
  * documented output.
  */
 import { spawnSync } from 'node:child_process'

@@ -1,5 +1,5 @@
 // Goal: an operator can find the commit of every pinned release. Method: look for each line of
-// test/release/releases.txt in the manual's table.
+// test/suites/release/releases.txt in the manual's table.
 import { readFileSync } from 'node:fs'
 import { expect, test } from 'vitest'
 import { RELEASES } from '../../tools/check/releases.mjs'

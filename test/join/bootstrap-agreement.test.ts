@@ -11,7 +11,7 @@ import {
   UNREACHABLE_WAIT_MS,
 } from '../../src/join/bootstrap-agreement.js'
 import type { PeerCaller } from '../../src/join/peer-callers.js'
-import { Prng } from '../simulation/world/prng.js'
+import { Prng } from '../suites/simulation/world/prng.js'
 import { KeptLog, memberOf } from './test-cluster.js'
 
 const PLANNED = clusterId(7n)

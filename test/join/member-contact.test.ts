@@ -1,5 +1,5 @@
 // Goal: a member counts as alive while any other member hears from it, and only then. Method: mock
-// ports with a virtual clock. test/interop/cluster/copied-member.test.ts asks real members.
+// ports with a virtual clock. test/suites/interop/cluster/copied-member.test.ts asks real members.
 import { expect, test } from 'vitest'
 import type { JoinPorts } from '../../src/join/join-ports.js'
 import { MemberContact } from '../../src/join/member-contact.js'

@@ -27,8 +27,8 @@ import type { Message } from '../../src/wire/raftpb.js'
 import { PutRequest } from '../../src/wire/rpc.js'
 import { MemoryLog } from '../api/v2/memory-log.js'
 import { QuickPasswords } from '../api/v2/quick-passwords.js'
-import { SimulatedEngines } from '../simulation/world/engine.js'
 import { MemoryDisk } from '../store/wal/memory-disk.js'
+import { SimulatedEngines } from '../suites/simulation/world/engine.js'
 import { withData } from './with-data.js'
 
 export const TICK_MS = 100

@@ -2,9 +2,9 @@
 // together. Method: one short simulator run, whose checkers verify every response and event; `npm
 // run sim` has the long runs.
 import { expect, test } from 'vitest'
-import { FAULTS, type SimulationOptions, WORK } from '../simulation/options.js'
-import { runSimulation } from '../simulation/simulation.js'
-import { PLAIN_WORLD } from '../simulation/world-options.js'
+import { FAULTS, type SimulationOptions, WORK } from '../suites/simulation/options.js'
+import { runSimulation } from '../suites/simulation/simulation.js'
+import { PLAIN_WORLD } from '../suites/simulation/world-options.js'
 
 /** The weight of each kind: as in `chosen`, and `rest` for all others. */
 const weights = <Kind extends string>(

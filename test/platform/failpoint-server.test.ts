@@ -1,5 +1,5 @@
 // Goal: GOFAIL_HTTP and GOFAIL_FAILPOINTS work as in a gofail build of etcd, so that etcd's tests
-// can drive this server. Method: HTTP requests to an in-process failpoint server; test/crash covers
+// can drive this server. Method: HTTP requests to an in-process failpoint server; test/suites/crash covers
 // panics.
 import { readdirSync, readFileSync } from 'node:fs'
 import { createServer } from 'node:http'

@@ -10,7 +10,7 @@ import { expect, onTestFinished, test } from 'vitest'
 import { groupBackupFiles } from '../../src/backup/file-names.js'
 import type { Etcd } from '../../src/server/etcd.js'
 import { run } from '../cmd/etcdutl/offline.js'
-import { call, Members } from '../crash/corruption/members.js'
+import { call, Members } from '../suites/crash/corruption/members.js'
 import { createAgedDirectory } from '../support/aged-data.mjs'
 import { eventually } from '../support/until.js'
 

@@ -18,7 +18,7 @@ import { LIVE } from '../../src/store/backend/engine-names.js'
 import { promisedVoid } from '../../src/store/backend/promised.js'
 import { CorruptSegment } from '../../src/store/segments/corrupt-segment.js'
 import { PutRequest } from '../../src/wire/rpc.js'
-import { freePort } from '../interop/support/ports.js'
+import { freePort } from '../suites/interop/support/ports.js'
 
 const quiet = {
   isDebugEnabled: false,

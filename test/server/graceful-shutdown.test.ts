@@ -1,6 +1,6 @@
 // Goal: a graceful shutdown ends HTTP/1 streaming responses properly and lets in-flight responses
 // complete, and no client can prolong it. Method: stop an in-process member that has clients of
-// each kind. test/interop/api/graceful-shutdown has a call of every method.
+// each kind. test/suites/interop/api/graceful-shutdown has a call of every method.
 import { once } from 'node:events'
 import { mkdirSync, mkdtempSync, rmSync } from 'node:fs'
 import { connect } from 'node:http2'
@@ -13,7 +13,7 @@ import { Etcd, TestCluster } from '../../src/index.js'
 import { PasswordThreads } from '../../src/platform/passwords/password-threads.js'
 import type { Log } from '../../src/ports/log.js'
 import { RangeRequest } from '../../src/wire/rpc.js'
-import { WebSocketClient } from '../interop/support/clients/web-socket.js'
+import { WebSocketClient } from '../suites/interop/support/clients/web-socket.js'
 
 const parent = resolve('.tmp')
 const base64 = (text: string): string => Buffer.from(text).toString('base64')

@@ -1,6 +1,6 @@
 /**
  * The vitest runner of the suites that start real processes. It retries a test once if it failed only with a
- * ProcessTimeoutError (test/interop/support/process-timeout.ts).
+ * ProcessTimeoutError (test/suites/interop/support/process-timeout.ts).
  *
  * A `retry.condition` in the configuration cannot express this: it sees only the message of the last error, so a failed
  * assertion followed by a timeout in `afterEach` would be retried. Vitest's own test timeout is not retried either, because the

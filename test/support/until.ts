@@ -1,4 +1,4 @@
-/** Polling in real time. Tests of real processes use test/interop/support/until.ts instead. */
+/** Polling in real time. Tests of real processes use test/suites/interop/support/until.ts instead. */
 import { vi } from 'vitest'
 
 /** The test timeout of vitest.config.ts. It only ends the polling of a test that hangs, ms. */

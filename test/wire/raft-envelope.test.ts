@@ -1,5 +1,5 @@
 // Goal: Raft log entries are interoperable with etcd. Method: decode and re-encode entries from
-// etcd 3.4.23 (recorded by test/interop/storage/wire-entries.test.ts), and round-trip random
+// etcd 3.4.23 (recorded by test/suites/interop/storage/wire-entries.test.ts), and round-trip random
 // operations.
 import { readFileSync } from 'node:fs'
 import fc from 'fast-check'

@@ -1,4 +1,4 @@
-/** Reads test/release/releases.txt. */
+/** Reads test/suites/release/releases.txt. */
 import { readFileSync } from 'node:fs'
 import { resolve } from 'node:path'
 import { applyDiff } from './apply-diff.mjs'
@@ -6,7 +6,7 @@ import { applyDiff } from './apply-diff.mjs'
 const root = resolve(import.meta.dirname, '../..')
 const golden = (name) => resolve(root, 'test/golden', name)
 
-export const RELEASES = readFileSync(resolve(root, 'test/release/releases.txt'), 'utf8')
+export const RELEASES = readFileSync(resolve(root, 'test/suites/release/releases.txt'), 'utf8')
   .split('\n')
   .filter((line) => /^\d/.test(line))
   .map((line) => {

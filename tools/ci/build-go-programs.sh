@@ -4,7 +4,7 @@
 # Usage: tools/ci/build-go-programs.sh DIRECTORY
 set -uo pipefail
 directory=$(mkdir -p "$1" && cd "$1" && pwd) || exit
-cd "$(dirname "$0")/../../test/external" || exit
+cd "$(dirname "$0")/../../test/suites/external" || exit
 
 # Omitting debug information and inlining saves about 30% of the compile time.
 GOFLAGS="$(go env GOFLAGS) '-gcflags=all=-dwarf=false -l' '-ldflags=-s -w' -vet=off"

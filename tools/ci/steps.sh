@@ -114,7 +114,7 @@ finish() {
 # A shallow clone may lack the commits of the earlier releases.
 has_release_commits() {
   local commit
-  for commit in $(awk '/^[0-9]/ { print $2 }' test/release/releases.txt); do
+  for commit in $(awk '/^[0-9]/ { print $2 }' test/suites/release/releases.txt); do
     git cat-file -e "$commit^{commit}" 2>/dev/null || return 1
   done
 }

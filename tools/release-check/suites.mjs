@@ -11,37 +11,41 @@ import { existsSync, readFileSync } from 'node:fs'
 /** The default reporter prints nothing until a file ends, which can take an hour. */
 const vitest = (project, files = '') =>
   `vitest run --reporter=verbose --project ${project} ${files} "$@"`
-const faults = vitest('crash', 'test/crash/faults.test.ts')
-const smallMemory = vitest('memory', 'test/memory/small-memory.test.ts')
+const faults = vitest('crash', 'test/suites/crash/faults.test.ts')
+const smallMemory = vitest('memory', 'test/suites/memory/small-memory.test.ts')
 /** The manual asks for 256 MiB if values have hundreds of kilobytes. Long rounds of such values would fill the quota. */
 const memory = (rounds) => `export MEMORY_CGROUP=required SMALL_MEMORY_ROUNDS=${rounds}
   SMALL_MEMORY_MEBIBYTES=128,256 SMALL_MEMORY_LOAD_MS=20000 ${smallMemory} &&
   SMALL_MEMORY_MEBIBYTES=256 SMALL_MEMORY_VALUE_BYTES=300000 ${smallMemory}`
-const fullRestarts = vitest('memory', 'test/memory/restart-when-full.test.ts')
-const floods = `MEMORY_CGROUP=required FLOOD_FACTOR=10 ${vitest('memory', 'test/memory/floods-in-little-memory.test.ts')}`
+const fullRestarts = vitest('memory', 'test/suites/memory/restart-when-full.test.ts')
+const floods = `MEMORY_CGROUP=required FLOOD_FACTOR=10 ${vitest('memory', 'test/suites/memory/floods-in-little-memory.test.ts')}`
 /** Gives client threads to the members that the interop and memory tests start. */
 const THREADS = 'INTEROP_CLIENT_THREADS=2'
 const fuzz = (cases) =>
-  `FUZZ_CASES=${cases} INTEROP_LONG=true ${vitest('unit', '--testTimeout=3600000 test/fuzz test/net/grpc/fuzz.test.ts test/member/tenants/tenant-model.test.ts')}`
+  `FUZZ_CASES=${cases} INTEROP_LONG=true ${vitest('unit', '--testTimeout=3600000 test/suites/fuzz test/net/grpc/fuzz.test.ts test/member/tenants/tenant-model.test.ts')}`
 /** CI runs only one of these files. */
 const SLOW_INTEROP = readFileSync(
-  new URL('../../test/interop/slow-files.txt', import.meta.url),
+  new URL('../../test/suites/interop/slow-files.txt', import.meta.url),
   'utf8',
 ).replace(/\s+/g, ' ')
 /** CI runs only one case of each. */
 const LONG_INTEROP = 'cluster/downgrade-abandoned storage/export-survivor'
-const BUILD_RELEASES = 'test/external/released.sh .tmp/gobin'
+const BUILD_RELEASES = 'test/suites/external/released.sh .tmp/gobin'
 /** Linux divides CPU time among sessions first, so `nice` alone would leave a suite half of it. */
 const LOW_PRIORITY = 'echo 19 2>/dev/null >/proc/self/autogroup; nice -n 19'
 
 /** Test programs and libraries that the suites start or load by their paths. */
-const COMMON_FILES = ['vitest.config.ts', 'test/support/', 'test/interop/support/']
-const GO_SUITE_FILES = ['test/external/etcd-suites.sh', 'test/external/etcd.sh']
-const RELEASE_FILES = ['test/external/released.sh', 'test/release/releases.txt']
+const COMMON_FILES = ['vitest.config.ts', 'test/support/', 'test/suites/interop/support/']
+const GO_SUITE_FILES = ['test/suites/external/etcd-suites.sh', 'test/suites/external/etcd.sh']
+const RELEASE_FILES = ['test/suites/external/released.sh', 'test/suites/release/releases.txt']
 const EVERY_FILE = ['']
-const FUZZ_FILES = ['test/fuzz/', 'test/net/grpc/fuzz.test.ts', 'test/member/tenants/tenant-model']
-const FAULT_FILES = ['test/crash/faults', 'test/crash/shifted-clock.cjs']
-const INTEROP_FILES = ['test/interop/', 'test/external/', 'docs/']
+const FUZZ_FILES = [
+  'test/suites/fuzz/',
+  'test/net/grpc/fuzz.test.ts',
+  'test/member/tenants/tenant-model',
+]
+const FAULT_FILES = ['test/suites/crash/faults', 'test/suites/crash/shifted-clock.cjs']
+const INTEROP_FILES = ['test/suites/interop/', 'test/suites/external/', 'docs/']
 
 const GO_SUITE = ['root', 'go', 'unshare', 'ip', 'curl']
 const ETCD = ['etcd', 'etcdctl', 'etcd-3.5', 'etcd-3.6', 'etcd-3.7']
@@ -63,16 +67,16 @@ const STANDARD = [
   {
     name: 'e2e',
     minutes: 31,
-    files: ['test/external/e2e', ...GO_SUITE_FILES],
+    files: ['test/suites/external/e2e', ...GO_SUITE_FILES],
     needs: [...GO_SUITE, 'etcd-3.6', 'etcdctl-3.6'],
-    command: 'test/external/e2e.sh "$@"',
+    command: 'test/suites/external/e2e.sh "$@"',
   },
   {
     name: 'robustness',
     minutes: 4,
-    files: ['test/external/robustness', ...GO_SUITE_FILES],
+    files: ['test/suites/external/robustness', ...GO_SUITE_FILES],
     needs: GO_SUITE,
-    command: 'test/external/robustness.sh "$@"',
+    command: 'test/suites/external/robustness.sh "$@"',
   },
   {
     name: 'faults',
@@ -84,35 +88,35 @@ const STANDARD = [
   {
     name: 'memory',
     minutes: 4,
-    files: ['test/memory/small-memory.test.ts'],
+    files: ['test/suites/memory/small-memory.test.ts'],
     needs: MEMORY_CGROUP,
     command: memory(3),
   },
   {
     name: 'floods',
     minutes: 1,
-    files: ['test/memory/floods-'],
+    files: ['test/suites/memory/floods-'],
     needs: MEMORY_CGROUP,
     command: floods,
   },
   {
     name: 'shutdown',
     minutes: 3,
-    files: ['test/interop/api/graceful-shutdown/'],
+    files: ['test/suites/interop/api/graceful-shutdown/'],
     needs: ['etcdctl'],
-    command: vitest('interop', 'test/interop/api/graceful-shutdown'),
+    command: vitest('interop', 'test/suites/interop/api/graceful-shutdown'),
   },
   {
     name: 'robustness-threads',
     minutes: 4,
-    files: ['test/external/robustness', ...GO_SUITE_FILES],
+    files: ['test/suites/external/robustness', ...GO_SUITE_FILES],
     needs: GO_SUITE,
-    command: 'test/external/robustness.sh --client-threads 2 "$@"',
+    command: 'test/suites/external/robustness.sh --client-threads 2 "$@"',
   },
   {
     name: 'memory-threads',
     minutes: 4,
-    files: ['test/memory/small-memory.test.ts'],
+    files: ['test/suites/memory/small-memory.test.ts'],
     needs: MEMORY_CGROUP,
     command: `export ${THREADS} MEMORY_CGROUP=required SMALL_MEMORY_MEBIBYTES=1024
       SMALL_MEMORY_LOAD_MS=60000 ${smallMemory} && SMALL_MEMORY_VALUE_BYTES=300000 ${smallMemory}`,
@@ -120,16 +124,20 @@ const STANDARD = [
   {
     name: 'floods-threads',
     minutes: 8,
-    files: ['test/memory/floods-'],
+    files: ['test/suites/memory/floods-'],
     needs: MEMORY_CGROUP,
     command: `${THREADS} ${floods}`,
   },
   {
     name: 'watches',
     minutes: 22,
-    files: ['test/memory/deletion-', 'test/memory/watches-', 'docs/operate/troubleshooting.md'],
+    files: [
+      'test/suites/memory/deletion-',
+      'test/suites/memory/watches-',
+      'docs/operate/troubleshooting.md',
+    ],
     needs: MEMORY_CGROUP,
-    command: `MEMORY_CGROUP=required ${vitest('memory', '--maxWorkers=1 test/memory/{deletion,watches}-in-little-memory.test.ts')}`,
+    command: `MEMORY_CGROUP=required ${vitest('memory', '--maxWorkers=1 test/suites/memory/{deletion,watches}-in-little-memory.test.ts')}`,
   },
   {
     name: 'installation',
@@ -140,54 +148,54 @@ const STANDARD = [
   {
     name: 'minio',
     minutes: 3,
-    files: ['test/interop/storage/minio'],
+    files: ['test/suites/interop/storage/minio'],
     needs: ['minio', 'mc'],
-    command: `INTEROP_MINIO=true ${vitest('interop', 'test/interop/storage/minio.test.ts')}`,
+    command: `INTEROP_MINIO=true ${vitest('interop', 'test/suites/interop/storage/minio.test.ts')}`,
   },
   {
     name: 'packages',
     minutes: 2,
     files: [
-      'test/packaging/archive',
-      'test/packaging/git-url',
-      'test/packaging/debian',
-      'test/packaging/support/',
+      'test/suites/packaging/archive',
+      'test/suites/packaging/git-url',
+      'test/suites/packaging/debian',
+      'test/suites/packaging/support/',
     ],
     needs: ['root', 'systemd-nspawn', 'mmdebstrap', '/usr/bin/etcd'],
-    command: vitest('packaging', 'test/packaging/{archive,git-url,debian-package}.test.ts'),
+    command: vitest('packaging', 'test/suites/packaging/{archive,git-url,debian-package}.test.ts'),
   },
   {
     name: 'simulation',
     minutes: 15,
-    files: ['test/simulation/'],
+    files: ['test/suites/simulation/'],
     isHeavy: true,
     command: `${LOW_PRIORITY} ${vitest('simulation', '--maxWorkers=1 --testTimeout=7200000')}`,
   },
   {
     name: 'damage',
     minutes: 43,
-    files: ['test/crash/corruption'],
+    files: ['test/suites/crash/corruption'],
     isHeavy: true,
-    command: vitest('crash', 'test/crash/corruption'),
+    command: vitest('crash', 'test/suites/crash/corruption'),
   },
   {
     name: 'upgrades',
     minutes: 8,
-    files: ['test/release/', 'docs/reference/', 'docs/man/', ...RELEASE_FILES],
+    files: ['test/suites/release/', 'docs/reference/', 'docs/man/', ...RELEASE_FILES],
     needs: ETCD,
     command: `${BUILD_RELEASES} && ${vitest('release')}`,
   },
   {
     name: 'slow-interop',
     minutes: 5,
-    files: ['test/interop/', 'test/external/'],
+    files: ['test/suites/interop/', 'test/suites/external/'],
     // Without `needs`, one missing program fails its own file instead of skipping all files.
     command: `INTEROP_LONG=true INTEROP_WORKERS=\${INTEROP_WORKERS:-2} ${vitest('interop', SLOW_INTEROP + LONG_INTEROP)}`,
   },
   {
     name: 'docker',
     minutes: 12,
-    files: ['test/packaging/docker', 'test/packaging/support/'],
+    files: ['test/suites/packaging/docker', 'test/suites/packaging/support/'],
     needs: [
       'root',
       'dockerd',
@@ -199,7 +207,7 @@ const STANDARD = [
       '/usr/bin/etcd',
       '/usr/bin/etcdctl',
     ],
-    command: vitest('packaging', 'test/packaging/docker'),
+    command: vitest('packaging', 'test/suites/packaging/docker'),
   },
   {
     name: 'unit',
@@ -212,20 +220,20 @@ const STANDARD = [
   {
     name: 'arm64',
     minutes: 2,
-    files: ['test/packaging/arm64', 'test/packaging/support/'],
+    files: ['test/suites/packaging/arm64', 'test/suites/packaging/support/'],
     needs: [
       'qemu-aarch64',
       '/usr/aarch64-linux-gnu/lib/libstdc++.so.6',
       '/usr/aarch64-linux-gnu/lib/libatomic.so.1',
     ],
-    command: vitest('packaging', 'test/packaging/arm64.test.ts'),
+    command: vitest('packaging', 'test/suites/packaging/arm64.test.ts'),
   },
   {
     name: 'windows',
     minutes: 4,
     files: ['test/'],
     needs: ['wine', 'wineserver', 'ld', 'git'],
-    command: vitest('packaging', 'test/packaging/windows.test.ts'),
+    command: vitest('packaging', 'test/suites/packaging/windows.test.ts'),
   },
 ]
 
@@ -247,14 +255,14 @@ const OPTIONAL = [
   {
     name: 'memory-long',
     minutes: 20,
-    files: ['test/memory/small-memory.test.ts'],
+    files: ['test/suites/memory/small-memory.test.ts'],
     needs: MEMORY_CGROUP,
     command: memory(10),
   },
   {
     name: 'full-restarts',
     minutes: 20,
-    files: ['test/memory/restart-when-full'],
+    files: ['test/suites/memory/restart-when-full'],
     needs: MEMORY_CGROUP,
     command: `export MEMORY_CGROUP=required FULL_PADDING=0
       FULL_MEBIBYTES=512 FULL_SHAPES=all ${fullRestarts} &&
@@ -278,9 +286,9 @@ const OPTIONAL = [
   {
     name: 'outages',
     minutes: 10,
-    files: ['test/crash/outages', 'test/external/go-client'],
+    files: ['test/suites/crash/outages', 'test/suites/external/go-client'],
     needs: ['etcdctl', 'go-client'],
-    command: `INTEROP_LONG=true ${vitest('crash', 'test/crash/outages.test.ts')}`,
+    command: `INTEROP_LONG=true ${vitest('crash', 'test/suites/crash/outages.test.ts')}`,
   },
   {
     name: 'interop',
@@ -299,58 +307,58 @@ const OPTIONAL = [
   {
     name: 'simulation-coverage',
     minutes: 20,
-    files: ['test/simulation/'],
+    files: ['test/suites/simulation/'],
     command: 'npm run sim -- --nightly "$@"',
   },
   {
     name: 'differential',
     minutes: 20,
-    files: ['test/interop/differential'],
+    files: ['test/suites/interop/differential'],
     needs: ['etcd-3.7'],
-    command: `DIFFERENTIAL_SCRIPTS=100 DIFFERENTIAL_SHRINK_SECONDS=900 ${vitest('interop', 'test/interop/differential')}`,
+    command: `DIFFERENTIAL_SCRIPTS=100 DIFFERENTIAL_SHRINK_SECONDS=900 ${vitest('interop', 'test/suites/interop/differential')}`,
   },
   {
     name: 'odd-input',
     minutes: 20,
-    files: ['test/interop/odd-input'],
+    files: ['test/suites/interop/odd-input'],
     needs: ['etcd-3.7'],
-    command: `ODD_SCRIPTS=100 ${vitest('interop', 'test/interop/odd-input')}`,
+    command: `ODD_SCRIPTS=100 ${vitest('interop', 'test/suites/interop/odd-input')}`,
   },
   {
     name: 'bbolt',
     minutes: 20,
-    files: ['test/store/bolt/', 'test/interop/storage/bolt-stores'],
+    files: ['test/store/bolt/', 'test/suites/interop/storage/bolt-stores'],
     needs: ['etcdutl-3.7'],
     command: `EXAMPLES=all BOLT_FUZZ_RUNS=100000 ${vitest('unit', '--testTimeout=3600000 test/store/bolt/bolt-check.test.ts')} &&
-      BOLT_STORES=10000 ${vitest('interop', 'test/interop/storage/bolt-stores.test.ts')}`,
+      BOLT_STORES=10000 ${vitest('interop', 'test/suites/interop/storage/bolt-stores.test.ts')}`,
   },
   {
     name: 'browsers',
     minutes: 10,
-    files: ['test/browsers/'],
+    files: ['test/suites/browsers/'],
     needs: ['etcdctl', 'chromium', 'firefox-esr', 'WebKitWebDriver', 'Xvfb'],
     command: vitest('browsers'),
   },
   {
     name: 'packaging',
     minutes: 15,
-    files: ['test/packaging/'],
+    files: ['test/suites/packaging/'],
     needs: [...CONTAINERS, 'systemd-nspawn', 'etcd'],
     command: vitest('packaging', "--exclude '**/{arm64,docker,windows}.test.ts'"),
   },
   {
     name: 'kubernetes',
     minutes: 60,
-    files: ['test/kubernetes/', 'docs/operate/kubeadm.md', 'docs/operate/kubernetes.md'],
+    files: ['test/suites/kubernetes/', 'docs/operate/kubeadm.md', 'docs/operate/kubernetes.md'],
     needs: [...CONTAINERS, 'nft', 'micromamba', 'go', 'helm', 'helm-3', 'etcd-3.6'],
-    command: 'vitest run --config test/kubernetes/vitest.config.ts "$@"',
+    command: 'vitest run --config test/suites/kubernetes/vitest.config.ts "$@"',
   },
   {
     name: 'other-projects',
     minutes: 40,
-    files: ['test/external/other-projects', ...GO_SUITE_FILES],
+    files: ['test/suites/external/other-projects', ...GO_SUITE_FILES],
     needs: [...GO_SUITE, 'cargo', 'protoc'],
-    command: 'test/external/other-projects.sh "$@"',
+    command: 'test/suites/external/other-projects.sh "$@"',
   },
   {
     name: 'examples',

@@ -44,7 +44,7 @@ const changes = `surface-changes-${version}.txt`
 const [header] = /^(#.*\n)*/.exec(read(previous.changes))
 writeFileSync(`test/golden/${changes}`, header.replace(previous.version, version))
 
-edit('test/release/releases.txt', (text) => {
+edit('test/suites/release/releases.txt', (text) => {
   const earlier = text.replace(`surface-${previous.version}.txt`, previousDiff)
   return `${earlier}${version} ${commit} ${surface} ${changes}\n`
 })

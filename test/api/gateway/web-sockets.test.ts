@@ -13,7 +13,7 @@ import { MemoryAccount } from '../../../src/base/scheduling/memory-account.js'
 import { MemoryBudget } from '../../../src/base/scheduling/memory-budget.js'
 import { RequestMemory } from '../../../src/net/http1/request/request-memory.js'
 import { HTTP_IDLE_MS } from '../../../src/net/http1/serial-server.js'
-import { OPCODE, WebSocketClient } from '../../interop/support/clients/web-socket.js'
+import { OPCODE, WebSocketClient } from '../../suites/interop/support/clients/web-socket.js'
 import { until } from '../../support/until.js'
 
 const MESSAGE_BYTES_MAX = 100_000

@@ -1,4 +1,4 @@
-// Goal: v2 auth works in the cases that test/interop/v2/auth-table.test.ts cannot compare with
+// Goal: v2 auth works in the cases that test/suites/interop/v2/auth-table.test.ts cannot compare with
 // etcd: failed proposals, certificates, disconnects and the fast path. Method: the API on a store
 // without Raft.
 import { once } from 'node:events'

@@ -1,5 +1,5 @@
 // Goal: examples of v2 key requests, including those that need a failing cluster. Method: fastify's
-// inject on a real store without Raft. test/interop/v2/request-table.test.ts compares the full
+// inject on a real store without Raft. test/suites/interop/v2/request-table.test.ts compares the full
 // table with etcd.
 import { connect } from 'node:net'
 import { text } from 'node:stream/consumers'

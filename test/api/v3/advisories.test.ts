@@ -4,7 +4,7 @@
 import { afterEach, beforeEach, expect, test } from 'vitest'
 import type { CalledMethod } from '../../../src/net/grpc/memory-channel.js'
 import * as rpc from '../../../src/wire/rpc.js'
-import { until } from '../../interop/support/until.js'
+import { until } from '../../suites/interop/support/until.js'
 import { called, type LocalMember, startLocalMember } from './local-member.js'
 
 let local: LocalMember

@@ -2,7 +2,7 @@
 // requests, one of them in generated encodings, and must propose the same bytes.
 import { expect, onTestFinished, test, vi } from 'vitest'
 import { rawMessage } from '../../../src/proxy/grpc/upstream/raw-message.js'
-import { createRandom } from '../../crash/random.js'
+import { createRandom } from '../../suites/crash/random.js'
 import { OddEncoder } from '../../support/odd-input/odd-encoding.js'
 import { proposedRequests } from '../../support/odd-input/proposed-requests.js'
 import { testSeed } from '../../support/test-seed.mjs'

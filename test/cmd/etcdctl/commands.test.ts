@@ -9,7 +9,7 @@ import { CommandFailure } from '../../../src/cli/command-failure.js'
 import { runEtcdctl } from '../../../src/cmd/etcdctl/program.js'
 import { IS_WINDOWS } from '../../../src/platform/operating-system.js'
 import { startMember, type TestMember } from '../../client/test-member.js'
-import { freePort } from '../../interop/support/ports.js'
+import { freePort } from '../../suites/interop/support/ports.js'
 import { RecordedConsole } from './recorded-console.js'
 
 let member: TestMember

@@ -1,5 +1,5 @@
 // Goal: the remedy of each finding of `etcdctl doctor` works. Method: cause the problem on a member in this process, paste the
-// suggested commands, and run `doctor` again. Findings that need several members are in test/interop/commands.
+// suggested commands, and run `doctor` again. Findings that need several members are in test/suites/interop/commands.
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'

@@ -5,7 +5,7 @@ import { EtcdClient } from '../../../src/client/client.js'
 import { runEtcdctl } from '../../../src/cmd/etcdctl/program.js'
 import { inviteUser, readInviteToken } from '../../../src/core/auth/invite.js'
 import { type LocalMember, startLocalMember } from '../../api/v3/local-member.js'
-import { until } from '../../interop/support/until.js'
+import { until } from '../../suites/interop/support/until.js'
 import { RecordedConsole } from './recorded-console.js'
 
 let local: LocalMember

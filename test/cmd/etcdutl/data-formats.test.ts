@@ -26,7 +26,7 @@ import { engineKey } from '../../../src/store/backend/buckets.js'
 import { promisedVoid } from '../../../src/store/backend/promised.js'
 import { MemoryLog } from '../../api/v2/memory-log.js'
 import { startMember } from '../../client/test-member.js'
-import { unpackDirectory } from '../../interop/support/directory-archive.js'
+import { unpackDirectory } from '../../suites/interop/support/directory-archive.js'
 import { run } from './offline.js'
 
 /** Written by 0.9.0. */

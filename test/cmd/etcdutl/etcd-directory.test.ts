@@ -1,6 +1,6 @@
 // Goal: the offline commands work on an etcd data directory, without etcd. Method: a directory from
 // `snapshot restore`, which is in etcd's format, and a WAL with each kind of entry.
-// test/interop/commands/etcdutl.test.ts compares with etcd's tool.
+// test/suites/interop/commands/etcdutl.test.ts compares with etcd's tool.
 import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterEach, beforeEach, expect, test } from 'vitest'

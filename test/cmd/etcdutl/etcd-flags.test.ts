@@ -1,5 +1,5 @@
 // Goal: an export names the flags that etcd needs and those that it rejects. Method: the advice for given sizes and versions.
-// test/interop/storage/export.test.ts checks the rejected flags against etcd.
+// test/suites/interop/storage/export.test.ts checks the rejected flags against etcd.
 import { expect, test } from 'vitest'
 import { etcdFlagAdvice } from '../../../src/cmd/etcdutl/datadir/etcd-flags.js'
 

@@ -1,5 +1,5 @@
 // Goal: the offline commands work without etcd. Method: run them in this process on a generated
-// database file, and read their output back. test/interop/commands/etcdutl.test.ts compares with
+// database file, and read their output back. test/suites/interop/commands/etcdutl.test.ts compares with
 // etcd's tool.
 import {
   existsSync,

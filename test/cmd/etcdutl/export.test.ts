@@ -1,5 +1,5 @@
 // Goal: an export leaves etcd no applied entry to replay and no downgrade that it cannot complete.
-// Method: an in-process member. test/interop/storage/after-export.test.ts continues with etcd.
+// Method: an in-process member. test/suites/interop/storage/after-export.test.ts continues with etcd.
 import { cpSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'

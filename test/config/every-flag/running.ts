@@ -7,7 +7,7 @@ import { parseServerConfig } from '../../../src/config/parse-config.js'
 import type { Entropy } from '../../../src/ports/clock.js'
 import type { LogFields } from '../../../src/ports/log.js'
 import { EtcdServer } from '../../../src/server/etcd-server.js'
-import { freePort } from '../../interop/support/ports.js'
+import { freePort } from '../../suites/interop/support/ports.js'
 
 export interface LogLine {
   readonly message: string

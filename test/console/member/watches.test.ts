@@ -4,7 +4,7 @@
 import { afterEach, beforeEach, expect, test, vi } from 'vitest'
 import type { WatchResponse } from '../../../console/member/messages.js'
 import { Watches, type WatchesOptions } from '../../../console/member/watches.js'
-import { until } from '../../interop/support/until.js'
+import { until } from '../../suites/interop/support/until.js'
 
 type Message = Readonly<{
   create_request?: Readonly<{ key: string; start_revision?: string }>

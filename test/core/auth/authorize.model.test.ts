@@ -9,7 +9,7 @@ import { authorize, type GuardedRequest } from '../../../src/core/auth/authorize
 import { V3AuthState } from '../../../src/core/auth/v3-auth-state.js'
 import type { Permission } from '../../../src/wire/mvccpb.js'
 import * as rpc from '../../../src/wire/rpc.js'
-import { Prng } from '../../simulation/world/prng.js'
+import { Prng } from '../../suites/simulation/world/prng.js'
 import { testSeed } from '../../support/test-seed.mjs'
 
 const PAIRS = Number(process.env.AUTH_PAIRS ?? 5000)

@@ -3,8 +3,8 @@
 import { expect, test, vi } from 'vitest'
 import { leaseId } from '../../../src/base/ids.js'
 import { KeyValue } from '../../../src/wire/mvccpb.js'
-import { SimulatedEngines } from '../../simulation/world/engine.js'
 import { bytes, defer, flushed, hashKvOf, openFixture } from '../../store/backend/store-fixture.js'
+import { SimulatedEngines } from '../../suites/simulation/world/engine.js'
 
 const VALUE_BYTES = 20_000
 const valueIn = (bufferBytes: number): Uint8Array =>

@@ -4,7 +4,6 @@ import { expect, test } from 'vitest'
 import { leaseId, revision } from '../../../src/base/ids.js'
 import type { MvccStore } from '../../../src/core/mvcc/mvcc-store.js'
 import { KeyValue } from '../../../src/wire/mvccpb.js'
-import { SimulatedEngines } from '../../simulation/world/engine.js'
 import {
   bytes,
   closed,
@@ -17,6 +16,7 @@ import {
   remove,
   text,
 } from '../../store/backend/store-fixture.js'
+import { SimulatedEngines } from '../../suites/simulation/world/engine.js'
 import { plainHash, rowsOf } from './plain-hash.js'
 
 /** What readers see at every revision from `from` on, and the store's counts. */

@@ -1,5 +1,5 @@
 // Goal: v2 snapshot JSON equals etcd's byte for byte. Method: replay the Raft log of etcd 3.4.23
-// and compare with its snapshot. test/interop/v2/store-snapshot.test.ts records both with
+// and compare with its snapshot. test/suites/interop/v2/store-snapshot.test.ts records both with
 // UPDATE_GOLDEN=1.
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'

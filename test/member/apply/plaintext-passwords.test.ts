@@ -5,7 +5,7 @@ import { afterEach, beforeEach, expect, test } from 'vitest'
 import { term } from '../../../src/base/ids.js'
 import { Entry, Message } from '../../../src/wire/raftpb.js'
 import { type LocalMember, startLocalMember } from '../../api/v3/local-member.js'
-import { until } from '../../interop/support/until.js'
+import { until } from '../../suites/interop/support/until.js'
 
 let local: LocalMember
 beforeEach(async () => {

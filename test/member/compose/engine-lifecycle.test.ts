@@ -10,8 +10,8 @@ import {
 import type { SnapshotBody } from '../../../src/ports/peer-network.js'
 import { promisedVoid } from '../../../src/store/backend/promised.js'
 import { MemoryLog } from '../../api/v2/memory-log.js'
-import { SimulatedEngines } from '../../simulation/world/engine.js'
 import { applied, closed, defer, openFixture, put } from '../../store/backend/store-fixture.js'
+import { SimulatedEngines } from '../../suites/simulation/world/engine.js'
 
 const INDEX = logIndex(7)
 

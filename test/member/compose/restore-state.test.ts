@@ -15,9 +15,9 @@ import { type Operation, openEntry, sealEncoded } from '../../../src/wire/raft-e
 import { RequestHeader } from '../../../src/wire/raft-request.js'
 import { LeaseCheckpointRequest, LeaseGrantRequest } from '../../../src/wire/rpc.js'
 import { settingsWith } from '../../config/every-flag/from-flags.js'
-import { completed, openNamed } from '../../contract/key-value-engine.contract.js'
-import { SimulatedEngines } from '../../simulation/world/engine.js'
 import { bytes, closed, defer, openFixture, put } from '../../store/backend/store-fixture.js'
+import { completed, openNamed } from '../../suites/contract/key-value-engine.contract.js'
+import { SimulatedEngines } from '../../suites/simulation/world/engine.js'
 
 /** A length that exceeds the data. */
 const CUT_OFF = Uint8Array.of(10, 200)

@@ -5,8 +5,8 @@
 import { mkdirSync, mkdtempSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterEach, expect, test } from 'vitest'
-import { createRandom, type Random } from '../../crash/random.js'
 import { closed } from '../../store/backend/store-fixture.js'
+import { createRandom, type Random } from '../../suites/crash/random.js'
 import { WatchReader } from './watch-reader.js'
 import { type Change, WatchedStore } from './watched-store.js'
 

@@ -1,4 +1,4 @@
-// Goal: Node's HTTP server behaves like Go's in cases that test/interop/api/http-headers.test.ts
+// Goal: Node's HTTP server behaves like Go's in cases that test/suites/interop/api/http-headers.test.ts
 // cannot compare with etcd. Method: send raw bytes to a test server.
 import { once } from 'node:events'
 import type { Server } from 'node:http'

@@ -12,7 +12,7 @@ import {
 } from '../../../src/net/peer/context/peer-limits.js'
 import { MESSAGE_TYPES } from '../../../src/wire/raftpb.js'
 import { configWith } from '../../config/every-flag/from-flags.js'
-import { freePort } from '../../interop/support/ports.js'
+import { freePort } from '../../suites/interop/support/ports.js'
 import { until } from '../../support/until.js'
 import {
   attachedStreams,

@@ -1,5 +1,5 @@
 // Goal: a wrong report of the file system does not make a disk count as full. Method: the real report with single
-// fields changed, and real allocations. test/crash/full-disk.test.ts covers disks that are really full.
+// fields changed, and real allocations. test/suites/crash/full-disk.test.ts covers disks that are really full.
 import { mkdirSync, mkdtempSync, readdirSync, rmSync } from 'node:fs'
 import { afterAll, expect, test, vi } from 'vitest'
 import { diskUsage } from '../../../src/platform/fs/disk-usage.js'

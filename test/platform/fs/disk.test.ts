@@ -1,6 +1,6 @@
 /**
  * Goal: the real disk's locks, permissions and errors work as on the host.
- * test/contract/disk.test.ts checks the Disk contract.
+ * test/suites/contract/disk.test.ts checks the Disk contract.
  */
 import { spawnSync } from 'node:child_process'
 import { chmodSync, mkdirSync, mkdtempSync, rmSync, statSync } from 'node:fs'

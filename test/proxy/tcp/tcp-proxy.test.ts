@@ -5,7 +5,7 @@ import { type AddressInfo, connect, createServer, type Server, type Socket } fro
 import { afterEach, expect, test } from 'vitest'
 import type { Log, LogFields } from '../../../src/ports/log.js'
 import { TcpProxy, type TcpRemote } from '../../../src/proxy/tcp/tcp-proxy.js'
-import { freePort } from '../../interop/support/ports.js'
+import { freePort } from '../../suites/interop/support/ports.js'
 import { connectAll, IterationCounter } from '../../support/connection-storm.js'
 import { linuxTest } from '../../support/systems.js'
 

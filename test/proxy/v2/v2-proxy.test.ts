@@ -15,7 +15,7 @@ import { MemoryBudget } from '../../../src/base/scheduling/memory-budget.js'
 import type { Log, LogFields } from '../../../src/ports/log.js'
 import { V2Proxy, type V2ProxyOptions } from '../../../src/proxy/v2/v2-proxy.js'
 import { configWith } from '../../config/every-flag/from-flags.js'
-import { freePort } from '../../interop/support/ports.js'
+import { freePort } from '../../suites/interop/support/ports.js'
 
 type Play = (request: IncomingMessage, response: ServerResponse, body: string) => void
 interface Answer {

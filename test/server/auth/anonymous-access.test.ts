@@ -11,9 +11,9 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { METHOD_OF_PATH } from '../../../src/api/gateway/paths.js'
 import { METHODS } from '../../../src/client/methods.js'
 import { Etcd } from '../../../src/server/etcd.js'
-import { METHOD_ROWS } from '../../interop/api/graceful-shutdown/rows.js'
-import { freePort } from '../../interop/support/ports.js'
-import { encoded } from '../../memory/support/floods/surface-rows.js'
+import { METHOD_ROWS } from '../../suites/interop/api/graceful-shutdown/rows.js'
+import { freePort } from '../../suites/interop/support/ports.js'
+import { encoded } from '../../suites/memory/support/floods/surface-rows.js'
 
 const HTTP_METHODS = ['GET', 'HEAD', 'POST', 'PUT', 'DELETE', 'PATCH', 'OPTIONS']
 const SECRET = 'confidential'

@@ -7,7 +7,7 @@ import { groupBackupFiles } from '../../../src/backup/file-names.js'
 import { Etcd, type EtcdOptions } from '../../../src/server/etcd.js'
 import { etcdutl } from '../../backup/run-etcdutl.js'
 import { parseInShell } from '../../cmd/etcdctl/pasted-command.js'
-import { freePort } from '../../interop/support/ports.js'
+import { freePort } from '../../suites/interop/support/ports.js'
 import { until } from '../../support/until.js'
 
 const TMP = join(import.meta.dirname, '../../../.tmp')

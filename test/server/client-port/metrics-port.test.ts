@@ -7,7 +7,7 @@ import { expect, test } from 'vitest'
 import { parseServerConfig } from '../../../src/config/parse-config.js'
 import { EtcdServer } from '../../../src/server/etcd-server.js'
 import { MemoryLog } from '../../api/v2/memory-log.js'
-import { freePort } from '../../interop/support/ports.js'
+import { freePort } from '../../suites/interop/support/ports.js'
 
 test.each([
   'a quorum',

@@ -8,7 +8,7 @@ import { AccessControl } from '../../../src/net/http1/access-control.js'
 import { createGoHttpServer } from '../../../src/net/http1/go-http-server.js'
 import { OpenResponses } from '../../../src/net/http1/response/open-responses.js'
 import { webSocketUpgrader } from '../../../src/server/client-port/websocket-upgrade.js'
-import { WebSocketClient } from '../../interop/support/clients/web-socket.js'
+import { WebSocketClient } from '../../suites/interop/support/clients/web-socket.js'
 
 const FRIEND = 'https://friend.example'
 let server: Server

@@ -8,7 +8,7 @@ import { BackendView, flattened } from '../../../src/store/backend/backend-view.
 import type { Bucket } from '../../../src/store/backend/buckets.js'
 import type { BoltEntry } from '../../../src/store/bolt/bolt-file.js'
 import { planDatabase } from '../../../src/store/bolt/database-writer.js'
-import { completed } from '../../contract/key-value-engine.contract.js'
+import { completed } from '../../suites/contract/key-value-engine.contract.js'
 
 /** The row of a put of `key/<main>`. */
 export const putRow = (main: number, valueBytes = 10): BoltEntry => ({

@@ -17,7 +17,7 @@ import { engineEntries, flattened } from '../../../src/store/backend/backend-vie
 import { type Bucket, KEY_BUCKET_BYTE, UNUSED_RANGE } from '../../../src/store/backend/buckets.js'
 import { INSTALLING, RECEIVING } from '../../../src/store/backend/engine-names.js'
 import { MemoryLog } from '../../api/v2/memory-log.js'
-import { openNamed } from '../../contract/key-value-engine.contract.js'
+import { openNamed } from '../../suites/contract/key-value-engine.contract.js'
 import { databaseOf, digests, putRow, readAndClose } from './database-fixture.js'
 
 const base = fileURLToPath(new URL('../../../.tmp/', import.meta.url))

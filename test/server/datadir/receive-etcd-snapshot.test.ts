@@ -8,7 +8,7 @@ import { openLive } from '../../../src/member/compose/engine-lifecycle.js'
 import { LevelEngines } from '../../../src/platform/leveldb/level-engines.js'
 import { databaseStage } from '../../../src/server/datadir/receive-etcd-snapshot.js'
 import { stagedName } from '../../../src/store/backend/engine-names.js'
-import { openNamed } from '../../contract/key-value-engine.contract.js'
+import { openNamed } from '../../suites/contract/key-value-engine.contract.js'
 import { databaseOf, digests, putRow, readAndClose } from './database-fixture.js'
 
 const TMP = join(import.meta.dirname, '../../../.tmp')

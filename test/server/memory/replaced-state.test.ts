@@ -18,7 +18,7 @@ import { EtcdServer } from '../../../src/server/etcd-server.js'
 import { Backend } from '../../../src/store/backend/backend.js'
 import { CallsRequest, CallsResponse } from '../../../src/wire/capturepb.js'
 import { WatchCreateRequest } from '../../../src/wire/rpc.js'
-import { Members } from '../../crash/corruption/members.js'
+import { Members } from '../../suites/crash/corruption/members.js'
 import { eventually } from '../../support/until.js'
 
 const NAMES = ['a', 'b', 'c']

@@ -9,8 +9,8 @@ import { afterEach, beforeAll, beforeEach, expect, test } from 'vitest'
 import { EtcdClient } from '../../../src/client/client.js'
 import { METHODS } from '../../../src/client/methods.js'
 import { Etcd } from '../../../src/index.js'
-import { freePort } from '../../interop/support/ports.js'
 import { type Issued, issue } from '../../platform/tls/issuer.js'
+import { freePort } from '../../suites/interop/support/ports.js'
 
 type Settings = Parameters<typeof Etcd.start>[0]
 

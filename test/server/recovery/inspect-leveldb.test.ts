@@ -24,7 +24,7 @@ import {
   type Changes,
   readLevelFiles,
   writeLevelFiles,
-} from '../../simulation/world/level-files.js'
+} from '../../suites/simulation/world/level-files.js'
 import { repairLevelDb } from './repair-leveldb.js'
 
 const BATCHES = 24

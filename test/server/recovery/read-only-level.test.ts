@@ -9,7 +9,7 @@ import { nodeDisk } from '../../../src/platform/fs/disk.js'
 import { SegmentDirectory } from '../../../src/platform/fs/segment-directory.js'
 import { inspectLevelDb } from '../../../src/server/recovery/inspect-leveldb.js'
 import { engineEntries } from '../../../src/store/backend/backend-view.js'
-import { Prng } from '../../simulation/world/prng.js'
+import { Prng } from '../../suites/simulation/world/prng.js'
 
 test('ranges and lookups match those of LevelDB', async () => {
   const directory = mkdtempSync(join(tmpdir(), 'read-only-level-'))

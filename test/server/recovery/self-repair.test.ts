@@ -25,7 +25,7 @@ import { BackendSnapshots } from '../../../src/store/backend/backend-snapshots.j
 import { BackendView } from '../../../src/store/backend/backend-view.js'
 import { engineKey, WHOLE_RANGE } from '../../../src/store/backend/buckets.js'
 import { run } from '../../cmd/etcdutl/offline.js'
-import { call, contentsOf, Members } from '../../crash/corruption/members.js'
+import { call, contentsOf, Members } from '../../suites/crash/corruption/members.js'
 import { eventually } from '../../support/until.js'
 import { purgeWalOf } from './purge-wal.js'
 

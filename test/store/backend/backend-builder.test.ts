@@ -6,9 +6,9 @@ import { engineKey } from '../../../src/store/backend/buckets.js'
 import { LIVE } from '../../../src/store/backend/engine-names.js'
 import { SegmentSet } from '../../../src/store/segments/segment-set.js'
 import { KeyValue } from '../../../src/wire/mvccpb.js'
-import { openNamed } from '../../contract/key-value-engine.contract.js'
 import { digests, putRow, readAndClose } from '../../server/datadir/database-fixture.js'
-import { SimulatedEngines } from '../../simulation/world/engine.js'
+import { openNamed } from '../../suites/contract/key-value-engine.contract.js'
+import { SimulatedEngines } from '../../suites/simulation/world/engine.js'
 import { defer } from './store-fixture.js'
 
 test('the segments that were written do not stay in memory', async () => {

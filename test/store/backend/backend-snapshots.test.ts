@@ -16,8 +16,8 @@ import { BUCKETS } from '../../../src/store/backend/buckets.js'
 import { discardStaged, installStaged, openEngine } from '../../../src/store/backend/open-engine.js'
 import { SNAPSHOT_MAGIC } from '../../../src/store/backend/snapshot-format.js'
 import type { StoreSnapshot } from '../../../src/store/backend/snapshot-stream.js'
-import { completed, given, openNamed } from '../../contract/key-value-engine.contract.js'
-import { SimulatedEngines } from '../../simulation/world/engine.js'
+import { completed, given, openNamed } from '../../suites/contract/key-value-engine.contract.js'
+import { SimulatedEngines } from '../../suites/simulation/world/engine.js'
 import {
   applied,
   bucketOf,

@@ -4,8 +4,8 @@ import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { encodeRowKey } from '../../../src/core/mvcc/row-key.js'
 import { engineKey } from '../../../src/store/backend/buckets.js'
-import { completed } from '../../contract/key-value-engine.contract.js'
-import { SimulatedEngines } from '../../simulation/world/engine.js'
+import { completed } from '../../suites/contract/key-value-engine.contract.js'
+import { SimulatedEngines } from '../../suites/simulation/world/engine.js'
 import {
   applied,
   bucketOf,

@@ -10,7 +10,7 @@ import { promised, promisedVoid } from '../../../src/store/backend/promised.js'
 import { loadSnapshot } from '../../../src/store/backend/snapshot-loader.js'
 import type { StoreSnapshot } from '../../../src/store/backend/snapshot-stream.js'
 import { UnreadableSegment } from '../../../src/store/segments/corrupt-segment.js'
-import { SimulatedEngines } from '../../simulation/world/engine.js'
+import { SimulatedEngines } from '../../suites/simulation/world/engine.js'
 import {
   chunksOf,
   closed,

@@ -15,9 +15,9 @@ import { promised } from '../../../src/store/backend/promised.js'
 import type { StoreSnapshot } from '../../../src/store/backend/snapshot-stream.js'
 import { checkDatabase } from '../../../src/store/bolt/bolt-check.js'
 import { BoltFile } from '../../../src/store/bolt/bolt-file.js'
-import { completed, openNamed } from '../../contract/key-value-engine.contract.js'
 import { rowsOf } from '../../core/mvcc/plain-hash.js'
-import { SimulatedEngines } from '../../simulation/world/engine.js'
+import { completed, openNamed } from '../../suites/contract/key-value-engine.contract.js'
+import { SimulatedEngines } from '../../suites/simulation/world/engine.js'
 import { compacted, defer, openFixture, put, remove } from './store-fixture.js'
 
 const TMP = join(import.meta.dirname, '../../../.tmp')

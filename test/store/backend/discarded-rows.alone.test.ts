@@ -4,7 +4,7 @@ import { setImmediate } from 'node:timers/promises'
 import { expect, test, vi } from 'vitest'
 import { collectGarbage } from '../../../src/runtime/garbage-collection.js'
 import { SegmentSet } from '../../../src/store/segments/segment-set.js'
-import { SimulatedEngines } from '../../simulation/world/engine.js'
+import { SimulatedEngines } from '../../suites/simulation/world/engine.js'
 import { closed, defer, openFixture, put } from './store-fixture.js'
 
 test('a scrub that is in progress does not retain the discarded tables', async () => {

@@ -3,8 +3,8 @@
 // waits for it.
 import { expect, test } from 'vitest'
 import { Backend } from '../../../src/store/backend/backend.js'
-import { openNamed } from '../../contract/key-value-engine.contract.js'
-import { SimulatedEngines } from '../../simulation/world/engine.js'
+import { openNamed } from '../../suites/contract/key-value-engine.contract.js'
+import { SimulatedEngines } from '../../suites/simulation/world/engine.js'
 import { applied, closed, defer, flushed } from './store-fixture.js'
 
 test('flushes and close reject after a failed write', async () => {

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import { logIndex, term } from '../../../src/base/ids.js'
-import { SimulatedEngines } from '../../simulation/world/engine.js'
+import { SimulatedEngines } from '../../suites/simulation/world/engine.js'
 import { bytes, defer, openFixture } from './store-fixture.js'
 
 // Goal: data that an earlier process wrote without a sync is not durable just because a new process

@@ -1,5 +1,5 @@
 // Goal: a backend in data format 1 is migrated with its rows, and only if the disk has space. Method: engines in memory.
-// test/release/migration.test.ts has real files and crashes.
+// test/suites/release/migration.test.ts has real files and crashes.
 import { expect, test, vi } from 'vitest'
 import { logIndex, ZERO_INDEX } from '../../../src/base/ids.js'
 import { openLive } from '../../../src/member/compose/engine-lifecycle.js'
@@ -8,9 +8,9 @@ import { LIVE, stagedName } from '../../../src/store/backend/engine-names.js'
 import { engineNames } from '../../../src/store/backend/open-engine.js'
 import { KeyValue } from '../../../src/wire/mvccpb.js'
 import { MemoryLog } from '../../api/v2/memory-log.js'
-import { completed, openNamed } from '../../contract/key-value-engine.contract.js'
 import { digests, putRow, readAndClose } from '../../server/datadir/database-fixture.js'
-import { SimulatedEngines } from '../../simulation/world/engine.js'
+import { completed, openNamed } from '../../suites/contract/key-value-engine.contract.js'
+import { SimulatedEngines } from '../../suites/simulation/world/engine.js'
 import { defer } from './store-fixture.js'
 
 const rows = [putRow(2), putRow(3), putRow(4)]

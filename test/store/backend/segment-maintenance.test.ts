@@ -3,8 +3,8 @@
 import { expect, test } from 'vitest'
 import type { MvccStore } from '../../../src/core/mvcc/mvcc-store.js'
 import type { Backend } from '../../../src/store/backend/backend.js'
-import { completed } from '../../contract/key-value-engine.contract.js'
-import { SimulatedEngines } from '../../simulation/world/engine.js'
+import { completed } from '../../suites/contract/key-value-engine.contract.js'
+import { SimulatedEngines } from '../../suites/simulation/world/engine.js'
 import {
   closed,
   compacted,

@@ -11,7 +11,7 @@ import { Backend } from '../../../src/store/backend/backend.js'
 import type { Bucket } from '../../../src/store/backend/buckets.js'
 import { openEngine } from '../../../src/store/backend/open-engine.js'
 import { promisedVoid } from '../../../src/store/backend/promised.js'
-import { SimulatedEngines } from '../../simulation/world/engine.js'
+import { SimulatedEngines } from '../../suites/simulation/world/engine.js'
 
 export const bytes = (text: string): Uint8Array => Uint8Array.from(Buffer.from(text, 'latin1'))
 export const text = (value: Uint8Array): string => Buffer.from(value).toString('latin1')

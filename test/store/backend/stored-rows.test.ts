@@ -6,7 +6,7 @@ import { encodeKeyValue } from '../../../src/core/mvcc/stored-key-value.js'
 import type { Backend } from '../../../src/store/backend/backend.js'
 import { ValueCache } from '../../../src/store/backend/value-cache.js'
 import { KeyValue } from '../../../src/wire/mvccpb.js'
-import { SimulatedEngines } from '../../simulation/world/engine.js'
+import { SimulatedEngines } from '../../suites/simulation/world/engine.js'
 import { bytes, defer, flushed, openFixture, text } from './store-fixture.js'
 
 const shown = (row: Uint8Array | undefined): string =>

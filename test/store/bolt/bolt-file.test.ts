@@ -1,6 +1,6 @@
 // Goal: etcd's database file is read as bbolt reads it, and a corrupt one is rejected. Method:
 // files built page by page; a real file from Debian's etcd is read in
-// test/interop/storage/disaster-recovery.test.ts.
+// test/suites/interop/storage/disaster-recovery.test.ts.
 import { expect, test } from 'vitest'
 import { BoltFile } from '../../../src/store/bolt/bolt-file.js'
 import { boltImage } from './bolt-image.js'

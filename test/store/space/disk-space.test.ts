@@ -7,8 +7,8 @@ import { DiskSpace } from '../../../src/store/space/disk-space.js'
 import { waitingDisk } from '../../../src/store/space/waiting-disk.js'
 import { MemoryLog } from '../../api/v2/memory-log.js'
 import { optionsWith } from '../../member/options-with.js'
-import { DISK_BYTES, SimulatedDisk } from '../../simulation/world/disk.js'
-import { Prng } from '../../simulation/world/prng.js'
+import { DISK_BYTES, SimulatedDisk } from '../../suites/simulation/world/disk.js'
+import { Prng } from '../../suites/simulation/world/prng.js'
 
 const RESERVE_BYTES = headroomBytesOf({ totalBytes: DISK_BYTES })
 

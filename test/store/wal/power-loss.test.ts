@@ -6,8 +6,8 @@
 import { expect, test } from 'vitest'
 import { validSnapshots } from '../../../src/store/wal/valid-snapshots.js'
 import { Wal } from '../../../src/store/wal/wal.js'
-import { SimulatedDisk } from '../../simulation/world/disk.js'
-import { Prng } from '../../simulation/world/prng.js'
+import { SimulatedDisk } from '../../suites/simulation/world/disk.js'
+import { Prng } from '../../suites/simulation/world/prng.js'
 import { testSeed } from '../../support/test-seed.mjs'
 import { BEGINNING, DIRECTORY, entryAt, METADATA, stateOf } from './wal-under-test.js'
 

@@ -1,6 +1,6 @@
 /** Valid but unusual protobuf encodings of a message, all with the meaning that etcd 3.7 gives it. */
 import type { Codec, Field } from '../../../src/wire/codec.js'
-import { pick, type Random } from '../../crash/random.js'
+import { pick, type Random } from '../../suites/crash/random.js'
 
 type Schema = Pick<Codec<unknown>, 'fields'>
 type Message = Readonly<Record<string, unknown>>

@@ -1,5 +1,5 @@
 /** Odd strings and extreme numbers, and random messages that consist of them. Strings have one character per byte. */
-import { pick, type Random } from '../../crash/random.js'
+import { pick, type Random } from '../../suites/crash/random.js'
 import { isBytes, type RawMessage, type Schema } from './raw-messages.js'
 
 export const utf8 = (text: string): string => Buffer.from(text).toString('latin1')

@@ -1,7 +1,7 @@
 /** Random requests for every method whose request enters the Raft log. */
 import type { Codec } from '../../../src/wire/codec.js'
 import * as rpc from '../../../src/wire/rpc.js'
-import { pick, type Random } from '../../crash/random.js'
+import { pick, type Random } from '../../suites/crash/random.js'
 
 export type ProposedRequest = readonly [method: string, codec: Codec<unknown, never>, init: object]
 

@@ -8,7 +8,7 @@ import type { AuditEntry, AuditLevel } from '../../../../src/ports/audit.js'
 import { auditLine } from '../../../../src/server/auth/audit-log.js'
 import * as rpc from '../../../../src/wire/rpc.js'
 import { LockRequest, LockResponse } from '../../../../src/wire/v3lockpb.js'
-import { until } from '../../../interop/support/until.js'
+import { until } from '../../../suites/interop/support/until.js'
 import { called, type LocalMember, startLocalMember } from '../local-member.js'
 
 let local: LocalMember

@@ -4,7 +4,7 @@
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest'
 import * as rpc from '../../../../src/wire/rpc.js'
 import { LockRequest, LockResponse } from '../../../../src/wire/v3lockpb.js'
-import { until } from '../../../interop/support/until.js'
+import { until } from '../../../suites/interop/support/until.js'
 import { called, type LocalMember, startLocalMember } from '../local-member.js'
 
 let local: LocalMember

@@ -4,7 +4,7 @@ import { afterEach, beforeEach, expect, test, vi } from 'vitest'
 import { inviteUser } from '../../../../src/core/auth/invite.js'
 import { parseVersion } from '../../../../src/core/membership/cluster-version.js'
 import * as rpc from '../../../../src/wire/rpc.js'
-import { until } from '../../../interop/support/until.js'
+import { until } from '../../../suites/interop/support/until.js'
 import { called, type LocalMember, startLocalMember, worksUntil } from '../local-member.js'
 
 const invite = (memberName: string, expiresAtSeconds = 4_000_000_000): string =>

@@ -6,7 +6,7 @@ import type { MemoryCallOptions } from '../../../../src/net/grpc/memory-call.js'
 import * as rpc from '../../../../src/wire/rpc.js'
 import * as election from '../../../../src/wire/v3electionpb.js'
 import * as locks from '../../../../src/wire/v3lockpb.js'
-import { until } from '../../../interop/support/until.js'
+import { until } from '../../../suites/interop/support/until.js'
 import { called, type LocalMember, startLocalMember } from '../local-member.js'
 
 const bytes = (text: string): Uint8Array => new TextEncoder().encode(text)

@@ -15,7 +15,6 @@ import { openEngine } from '../../../../src/store/backend/open-engine.js'
 import { promisedVoid } from '../../../../src/store/backend/promised.js'
 import { KeyValue } from '../../../../src/wire/mvccpb.js'
 import { RangeRequest, RangeResponse, ResponseHeader } from '../../../../src/wire/rpc.js'
-import { SimulatedEngines } from '../../../simulation/world/engine.js'
 import {
   closed,
   defer,
@@ -23,6 +22,7 @@ import {
   NO_LEASE,
   PlainAttachments,
 } from '../../../store/backend/store-fixture.js'
+import { SimulatedEngines } from '../../../suites/simulation/world/engine.js'
 import { OPEN_ACCESS } from '../open-access.js'
 
 overwriteReleasedBuffers()

@@ -7,7 +7,7 @@ import { expect, onTestFinished, test } from 'vitest'
 import { METHODS } from '../../../../src/client/methods.js'
 import { ClientsRequest, ClientsResponse } from '../../../../src/wire/overviewpb.js'
 import { RangeRequest, RequestOp, WatchCreateRequest } from '../../../../src/wire/rpc.js'
-import { freePort } from '../../../interop/support/ports.js'
+import { freePort } from '../../../suites/interop/support/ports.js'
 import { startSecureCluster } from './secure-cluster.js'
 
 const CLIENTS = {

@@ -10,8 +10,8 @@ import { type ClientOptions, EtcdClient } from '../../../../src/client/client.js
 import { METHODS } from '../../../../src/client/methods.js'
 import { runEtcdctl } from '../../../../src/cmd/etcdctl/program.js'
 import { Etcd } from '../../../../src/index.js'
-import { freePort } from '../../../interop/support/ports.js'
 import { type Issued, issue } from '../../../platform/tls/issuer.js'
+import { freePort } from '../../../suites/interop/support/ports.js'
 import { RecordedConsole } from '../recorded-console.js'
 
 type Settings = NonNullable<Parameters<typeof Etcd.start>[0]>

@@ -1,5 +1,5 @@
 // Goal: arguments are parsed as by Go's flag package. Method: compare with Debian's etcdctl;
-// test/interop/v2/etcdctl.test.ts compares whole sessions.
+// test/suites/interop/v2/etcdctl.test.ts compares whole sessions.
 import { expect, test } from 'vitest'
 import { numberFlag, switchFlag, textsFlag } from '../../../../src/cli/flag.js'
 import { flagsFirst, readFlags } from '../../../../src/cmd/etcdctl/v2/flag-set.js'

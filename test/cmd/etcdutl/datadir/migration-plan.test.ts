@@ -1,5 +1,5 @@
 // Goal: a store can be migrated only between versions that etcd knows, with the messages of etcd's
-// tool. Method: plans for constructed stores and WALs. test/interop/commands/etcdutl.test.ts
+// tool. Method: plans for constructed stores and WALs. test/suites/interop/commands/etcdutl.test.ts
 // compares with that tool on real directories.
 import { expect, test } from 'vitest'
 import { logIndex, term } from '../../../../src/base/ids.js'

@@ -10,7 +10,7 @@ import { LevelIterator } from '../../../../src/platform/leveldb/binding/level-it
 import type { FilesOfLevel } from '../../../../src/platform/leveldb/binding/table-list.js'
 import { LevelEngines } from '../../../../src/platform/leveldb/level-engines.js'
 import type { EngineEntry, EngineIterator } from '../../../../src/ports/key-value-engine.js'
-import { completed, given, openNamed } from '../../../contract/key-value-engine.contract.js'
+import { completed, given, openNamed } from '../../../suites/contract/key-value-engine.contract.js'
 import { until } from '../../../support/until.js'
 
 const TMP = join(import.meta.dirname, '../../../../.tmp')
