@@ -25,7 +25,7 @@ function prepare() {
   onTestFinished(() => fs.rmSync(cwd, { recursive: true }))
   for (const path of COPIED) fs.cpSync(join(root, path), join(cwd, path), { recursive: true })
   const surface = `#!/bin/sh\ncat test/golden/surface-${newest}.txt; echo a new line\n`
-  fs.writeFileSync(join(cwd, 'tools/surface.sh'), surface)
+  fs.writeFileSync(join(cwd, 'tools/check/surface.sh'), surface)
   const storedData = '#!/bin/sh\ntouch test/golden/stored-data/release-$1-killed.gz\n'
   fs.writeFileSync(join(cwd, 'tools/release/record-stored-data.sh'), storedData)
   const git = (...args: string[]) => execFileSync('git', args, { cwd, encoding: 'utf8' }).trim()
@@ -84,7 +84,10 @@ describe.runIf(process.platform === 'linux')('a release', () => {
     expect(read('test/golden/stored-data/release-99.0.0-killed.gz')).toBe('')
     expect(read('CHANGELOG.md')).toContain('## Unreleased\n\n## 99.0.0\n')
     expect(read(`test/golden/surface-${newest}.diff`)).toContain('< a new line')
-    const { status, stdout } = node('tools/surface-lost.mjs', 'test/golden/surface-99.0.0.txt')
+    const { status, stdout } = node(
+      'tools/check/surface-lost.mjs',
+      'test/golden/surface-99.0.0.txt',
+    )
     expect(status).toBe(0)
     expect(stdout).toContain(`of ${newest} are lost\n0 lines of the surface of 99.0.0 are lost`)
     commit()

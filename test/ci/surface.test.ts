@@ -15,7 +15,7 @@ function check(surface: string): Readonly<{ stdout: string; status: number | nul
   onTestFinished(() => rmSync(directory, { recursive: true }))
   const file = join(directory, 'surface.txt')
   writeFileSync(file, surface)
-  const tool = join(root, 'tools/surface-lost.mjs')
+  const tool = join(root, 'tools/check/surface-lost.mjs')
   return spawnSync(process.execPath, [tool, file], { encoding: 'utf8' })
 }
 

@@ -10,5 +10,5 @@ export interface Release {
 /** The releases that the working tree must stay compatible with, oldest first. */
 export const RELEASES: readonly Release[]
 
-/** The recorded surface of one of `RELEASES`, as `tools/surface.sh` printed it. */
+/** The recorded surface of one of `RELEASES`, as `tools/check/surface.sh` printed it. */
 export function readSurface(release: Release): string

@@ -8,7 +8,7 @@ import { VERSION_PLACES } from '../release/version-places.mjs'
 
 /** Tests, pages and their tools. Any other file counts as shipped, so a new directory cannot be overlooked. */
 const NOT_SHIPPED =
-  /^(test|docs|bench|\.ci|\.github|tools\/(check|ci|generate|release|release-check))\/|^(tools\/surface|vitest\.config|biome\.json)|\.md$/
+  /^(test|docs|bench|\.ci|\.github|tools\/(check|ci|generate|release|release-check))\/|^(vitest\.config|biome\.json)|\.md$/
 const SCRIPT = /(?<!\.d)\.[cm]?[jt]s$/
 /** A relative import of any kind: static, dynamic, type-only, or a re-export. */
 const IMPORT = /(?:\bfrom |\bimport |\bimport\(\s*)'(\.[^']+)'/g

@@ -242,8 +242,8 @@ const OPTIONAL = [
   {
     name: 'soak',
     minutes: 120,
-    files: ['bench/scenarios/soak', 'bench/lib/'],
-    command: 'node bench/scenarios/soak.mjs "$@"',
+    files: ['test/suites/soak/', 'bench/lib/'],
+    command: 'node test/suites/soak/soak.mjs "$@"',
   },
   {
     name: 'faults-long',

@@ -31,7 +31,7 @@ execFileSync('tools/release/record-stored-data.sh', [version], { stdio: 'inherit
 console.log(`Recording the public surface of ${version}, which takes about two minutes.`)
 process.env.PATH = [resolve('.tmp/gobin'), process.env.PATH].join(delimiter)
 const surface = `surface-${version}.txt`
-writeFileSync(`test/golden/${surface}`, run('tools/surface.sh', 'bin/etcd'))
+writeFileSync(`test/golden/${surface}`, run('tools/check/surface.sh', 'bin/etcd'))
 
 // Only the newest surface is stored whole.
 const previousDiff = `surface-${previous.version}.diff`

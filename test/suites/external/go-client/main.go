@@ -36,13 +36,12 @@ var scenarios = map[string]scenario{
 	"metadata":   sentMetadata,
 	"user":       user,
 	"outages":    outages,
-	"figures":    figures,
 	"sessions":   sessions,
 	"calls":      calls,
 }
 
 // unwitnessed scenarios outlive their connection, which the watch beside the others does not, or measure.
-var unwitnessed = map[string]bool{"user": true, "outages": true, "figures": true, "sessions": true, "calls": true}
+var unwitnessed = map[string]bool{"user": true, "outages": true, "sessions": true, "calls": true}
 
 func main() {
 	flag.Parse()

@@ -1,18 +1,18 @@
 /**
  * Lists what a release offered and the current program does not. Exits with 1 if anything is lost.
  *
- * Usage: node tools/surface-lost.mjs NOW                    compares with every surface in test/suites/release/releases.txt
- *        node tools/surface-lost.mjs RELEASED NOW CHANGES   compares with one recorded surface
+ * Usage: node tools/check/surface-lost.mjs NOW                    compares with every surface in test/suites/release/releases.txt
+ *        node tools/check/surface-lost.mjs RELEASED NOW CHANGES   compares with one recorded surface
  *
- * RELEASED and NOW are outputs of tools/surface.sh. CHANGES lists intended differences as `SECTION | LINE | REASON`, where
+ * RELEASED and NOW are outputs of tools/check/surface.sh. CHANGES lists intended differences as `SECTION | LINE | REASON`, where
  * SECTION and LINE are regular expressions for a whole section title and a whole line.
  */
 import { readFileSync } from 'node:fs'
-import { RELEASES, readSurface } from './check/releases.mjs'
-import { parseCommandLine } from './lib/command-line.mjs'
+import { parseCommandLine } from '../lib/command-line.mjs'
+import { RELEASES, readSurface } from './releases.mjs'
 
 /** The differences that are allowed from every release. */
-const ALWAYS_ALLOWED = new URL('../test/golden/surface-changes.txt', import.meta.url)
+const ALWAYS_ALLOWED = new URL('../../test/golden/surface-changes.txt', import.meta.url)
 
 /** The lines of a surface by section title. */
 function sections(surface) {
@@ -74,6 +74,6 @@ if (args.length === 1) {
   const released = readFileSync(file, 'utf8')
   compare({ name: 'the released surface', released, now, changes: [changes] })
 } else {
-  process.stderr.write('usage: node tools/surface-lost.mjs NOW | RELEASED NOW CHANGES\n')
+  process.stderr.write('usage: node tools/check/surface-lost.mjs NOW | RELEASED NOW CHANGES\n')
   process.exitCode = 2
 }

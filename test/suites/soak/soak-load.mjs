@@ -3,7 +3,7 @@ import { randomBytes, randomInt } from 'node:crypto'
 import { once } from 'node:events'
 import { Agent, request as httpsRequest } from 'node:https'
 import { text } from 'node:stream/consumers'
-import { DIST_ARGUMENT, moduleLoader } from './built-modules.mjs'
+import { DIST_ARGUMENT, moduleLoader } from '../../../bench/lib/built-modules.mjs'
 
 const load = moduleLoader(DIST_ARGUMENT.default)
 const { EtcdClient } = await load('client/client.js')

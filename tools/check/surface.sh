@@ -1,9 +1,9 @@
 #!/usr/bin/env bash
 # Prints the public surface of an `etcd` of this project as comparable text: flags with defaults, variables, configuration keys,
 # subcommands, exit codes, routes, gRPC methods and schemas, metric families, log messages and files.
-# Usage: tools/surface.sh BIN > surface.txt. Starts members on free ports of 127.0.0.1 in a new directory, probes them and stops
+# Usage: tools/check/surface.sh BIN > surface.txt. Starts members on free ports of 127.0.0.1 in a new directory, probes them and stops
 # them. Takes two minutes on an idle machine. Needs node, curl and grpcurl (GRPCURL=path). Names that --help does not show are
-# listed at the end of this file; add new ones there. tools/surface-lost.mjs compares two outputs.
+# listed at the end of this file; add new ones there. tools/check/surface-lost.mjs compares two outputs.
 set -u; export LC_ALL=C
 BIN=$(realpath -s "${1:?usage: surface.sh BIN}"); SELF=$(realpath "$0")
 GRPCURL=${GRPCURL:-$(command -v grpcurl || echo "$(dirname "$SELF")/bin/grpcurl")}

@@ -1,5 +1,5 @@
 /** Decides whether a series of samples grows over time. */
-import { median } from './medians.mjs'
+import { median } from '../../../bench/lib/medians.mjs'
 
 /**
  * Compares the medians of the second and the last quarter. The first quarter is the warm-up, and

@@ -9,12 +9,12 @@ import { once } from 'node:events'
 import { appendFileSync, openSync, readdirSync, statSync, writeFileSync } from 'node:fs'
 import { connect } from 'node:net'
 import { join } from 'node:path'
-import { createAgedDirectory } from '../../test/support/aged-data.mjs'
-import { measuredEnvironment, retainedBufferBytes } from '../../test/support/retained-buffers.mjs'
-import { parseCommandLine } from '../../tools/lib/command-line.mjs'
-import { median } from '../lib/medians.mjs'
-import { removeScratchOf, scratchFile } from '../lib/scratch.mjs'
-import { OURS, residentBytes, sleep, startCluster } from '../lib/servers.mjs'
+import { median } from '../../../bench/lib/medians.mjs'
+import { removeScratchOf, scratchFile } from '../../../bench/lib/scratch.mjs'
+import { OURS, residentBytes, sleep, startCluster } from '../../../bench/lib/servers.mjs'
+import { parseCommandLine } from '../../../tools/lib/command-line.mjs'
+import { createAgedDirectory } from '../../support/aged-data.mjs'
+import { measuredEnvironment, retainedBufferBytes } from '../../support/retained-buffers.mjs'
 import {
   APP,
   connectTo,
@@ -25,8 +25,8 @@ import {
   ROOT,
   readStable,
   watchUntil,
-} from '../lib/soak-load.mjs'
-import { trendOf } from '../lib/trends.mjs'
+} from './soak-load.mjs'
+import { trendOf } from './trends.mjs'
 
 const { seconds } = parseCommandLine({
   description: 'Checks that resource use and latency stay flat. Run `npm run build` first.',
@@ -141,7 +141,7 @@ const dataPaths = members.map(({ directory }) =>
   readdirSync(join(directory, 'member')).map((name) => join(directory, 'member', name)),
 )
 
-const reference = fork(join(import.meta.dirname, '../lib/reference-server.mjs'), [
+const reference = fork(join(import.meta.dirname, '../../../bench/lib/reference-server.mjs'), [
   scratchFile(`reference-${process.pid}`),
 ])
 const [referencePort] = await once(reference, 'message')
