@@ -4,7 +4,7 @@ import {
   type Entry,
   type KeyStore,
   kindOfRejection,
-} from '../../src/restore/key-store.js'
+} from '../../src/key-restore/key-store.js'
 import { type ByteString, fromBase64, toBase64 } from '../data/byte-string.js'
 import { type GuardedChange, GuardedWriter } from './guarded-writer.js'
 import { isLost, type RepeatingCalls, UnknownOutcome } from './lost-response.js'

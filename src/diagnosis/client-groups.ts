@@ -1,17 +1,9 @@
 /** Combines the client lists of all members, for `etcdctl clients`, `top` and the console. */
+import { type ClientTraffic, loadOf } from '../base/client-traffic.js'
 import type { Client, ClientCertificate } from '../wire/overviewpb.js'
 
-/** Amounts within a period, or per second. Bytes are read and written by the client. */
-export type ClientTraffic = Pick<Client, 'calls' | 'writes' | 'readBytes' | 'writtenBytes'>
-
-/** Transferring this many bytes costs a member about as much CPU time as one small call. */
-const BYTES_PER_CALL = 10_000
 /** A member that has just started would turn a single call into a high rate. */
 const WINDOW_MS_MIN = 1000
-
-/** The measure by which clients are sorted, in calls. */
-export const loadOf = ({ calls, readBytes, writtenBytes }: ClientTraffic): number =>
-  calls + (readBytes + writtenBytes) / BYTES_PER_CALL
 
 /** The clients of one member, whose traffic covers `windowMs`. */
 export interface MemberClients {

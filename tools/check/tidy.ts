@@ -130,7 +130,7 @@ export const EARLY_RELEASE_FILES: readonly string[] = [
   'src/join/marker-files.ts',
   'src/member/compose/restore-state.ts',
   'src/platform/leveldb/verify/split-keys.ts',
-  'src/server/bootstrap/cluster-history.ts',
+  'src/server/bootstrap/local-history-id.ts',
   'src/server/datadir/rollback-marker.ts',
   'src/server/recovery/leveldb-tables.ts',
   'src/server/recovery/plan.ts',

@@ -70,7 +70,7 @@ interface Moment {
  * The samples of one member. A member loses its history when it restarts, but the console keeps the
  * samples it has already received, followed by a gap.
  */
-export class MemberHistory {
+export class ChartSamples {
   #moments: readonly Moment[] = []
   #intervalMs = 10_000
   /** `waiting`: no response yet. */

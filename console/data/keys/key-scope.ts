@@ -1,5 +1,5 @@
 /** The one description of the keys that a bulk action counts, lists and writes. */
-import { type KeyRange, rangeOfKey } from '../../../src/restore/key-store.js'
+import { type KeyRange, rangeOfKey } from '../../../src/key-restore/key-store.js'
 import { type ByteString, prefixEnd } from '../byte-string.js'
 import { matcher, type SearchScope } from './key-match.js'
 import { nameOfKey } from './key-name.js'

@@ -1,5 +1,5 @@
 /** Reports how precisely a time of day maps to a revision. */
-import type { PastRevision } from '../../../src/restore/revision-times.js'
+import type { PastRevision } from '../../../src/key-restore/revision-times.js'
 import { countOf, countText, durationText } from '../format-numbers.js'
 
 /** `14:05:00`, with the date if it is not today. */

@@ -1,5 +1,5 @@
 /** Describes the keys that a restore leaves out. */
-import type { Outcome, OutcomeCount, RestoreReport } from '../../../src/restore/report.js'
+import type { Outcome, OutcomeCount, RestoreReport } from '../../../src/key-restore/report.js'
 import { countOf } from '../format-numbers.js'
 import { keyListText } from './key-name.js'
 

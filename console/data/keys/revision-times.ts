@@ -1,4 +1,4 @@
-import type { RevisionObservation } from '../../../src/restore/revision-times.js'
+import type { RevisionObservation } from '../../../src/key-restore/revision-times.js'
 import type { KeyStorage } from './key-bookmarks.js'
 
 /** A time in Unix milliseconds, and the cluster's revision at that time. */

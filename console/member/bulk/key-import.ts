@@ -1,4 +1,4 @@
-import { kindOfRejection } from '../../../src/restore/key-store.js'
+import { kindOfRejection } from '../../../src/key-restore/key-store.js'
 import { type ByteString, fromBase64, toBase64 } from '../../data/byte-string.js'
 import type { ImportEntry } from '../../data/files/import-file.js'
 import { countOf } from '../../data/format-numbers.js'

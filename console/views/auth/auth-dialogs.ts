@@ -20,7 +20,7 @@ const NAME = { name: 'name', label: 'Name' } as const
 const NEEDS_ROOT =
   'While authentication is enabled, the user root must exist and have the role root. Disable authentication first.'
 
-type KeyRange = Pick<RolePermission, 'key' | 'end'>
+type PermissionRange = Pick<RolePermission, 'key' | 'end'>
 
 /** The roles of root while it is created again, so that a failed attempt does not lose them. */
 const createRootRoles = (): Set<string> => new Set()
@@ -97,7 +97,11 @@ export function authDialogs({ page, state, onDone }: AuthDialogsOptions) {
     page.notify(`The password of ${nameText(name)} was changed.`)
   }
   /** A role has one permission per range, so a grant would replace the earlier one. */
-  const grantPermission = async (name: string, type: string, range: KeyRange): Promise<void> => {
+  const grantPermission = async (
+    name: string,
+    type: string,
+    range: PermissionRange,
+  ): Promise<void> => {
     const { permissions } = await readRole(calls, name)
     const before = permissions.find(({ key, end }) => key === range.key && end === range.end)
     const both = before === undefined || before.type === type ? type : 'read and write'
@@ -252,7 +256,7 @@ function newName({ name = '' }: Readonly<Record<string, string>>): string {
   return name
 }
 
-function rangeOf(kind: string, key: ByteString): KeyRange {
+function rangeOf(kind: string, key: ByteString): PermissionRange {
   if (kind !== 'key') return { key: key === '' ? '\0' : key, end: prefixEnd(key) }
   if (key === '') throw new Error('The key must not be empty.')
   return { key, end: '' }

@@ -5,7 +5,7 @@ import {
   rowsOf,
   summaryText,
 } from '../../data/cluster/chart-data.js'
-import type { MemberHistory, Series } from '../../data/cluster/history.js'
+import type { ChartSamples, Series } from '../../data/cluster/history.js'
 import { h, row, table } from '../../page/elements.js'
 import { enlargeButton } from '../../page/enlarge-button.js'
 import { patch } from '../../page/patch.js'
@@ -15,7 +15,7 @@ import type { createPlot } from '../../plot/plot.js'
 export interface ChartedMember {
   readonly id: string
   readonly name: string
-  readonly history: MemberHistory
+  readonly history: ChartSamples
 }
 
 export interface ChartCard {
@@ -29,7 +29,7 @@ interface ChartCardOptions {
   readonly signal: AbortSignal
 }
 
-const STATES: Readonly<Record<MemberHistory['state'], string>> = {
+const STATES: Readonly<Record<ChartSamples['state'], string>> = {
   waiting: 'Loading…',
   known: '',
   down: 'unreachable',

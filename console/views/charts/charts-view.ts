@@ -1,4 +1,4 @@
-import { MemberHistory, SERIES } from '../../data/cluster/history.js'
+import { ChartSamples, SERIES } from '../../data/cluster/history.js'
 import { idName } from '../../data/hex-ids.js'
 import { CallFailure } from '../../member/member-client.js'
 import type { MemberListResponse } from '../../member/messages.js'
@@ -30,7 +30,7 @@ export function createChartsView({ page, signal }: ViewOptions): View {
   const slowest = createSlowestCard({ page, signal })
   const clients = createClientsCard({ page, signal }, () => members)
   const body = h('div', { hidden: true }, grid, clients, slowest.element)
-  const histories = new Map<string, MemberHistory>()
+  const histories = new Map<string, ChartSamples>()
   let members: readonly ChartedMember[] = []
 
   const draw = (): void => {
@@ -48,7 +48,7 @@ export function createChartsView({ page, signal }: ViewOptions): View {
     )
     members = (list.members ?? [])
       .map(({ ID, name }) => {
-        const history = histories.get(ID) ?? new MemberHistory()
+        const history = histories.get(ID) ?? new ChartSamples()
         histories.set(ID, history)
         return { id: ID, name: name || idName(ID), history }
       })
@@ -79,7 +79,7 @@ export function createChartsView({ page, signal }: ViewOptions): View {
 
 /** Explains which members have no current data. */
 function missingText(members: readonly ChartedMember[]): string {
-  const named = (state: MemberHistory['state']): string =>
+  const named = (state: ChartSamples['state']): string =>
     members.flatMap(({ name, history }) => (history.state === state ? [name] : [])).join(', ')
   const [down, without] = [named('down'), named('not-offered')]
   return [

@@ -1,4 +1,4 @@
-import { revisionAt } from '../../../src/restore/revision-times.js'
+import { revisionAt } from '../../../src/key-restore/revision-times.js'
 import { writeAddress } from '../../data/address.js'
 import { exactnessText, momentText } from '../../data/keys/past-revision.js'
 import { lastTimeOfDay, RevisionTimes } from '../../data/keys/revision-times.js'

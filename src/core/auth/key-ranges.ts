@@ -5,7 +5,7 @@ import { SortedMap } from '../../base/collections/sorted-map.js'
 const AFTER_ALL_KEYS = '\u0100'
 
 /** The half-open range [start, end). */
-export interface KeyRange {
+export interface KeyInterval {
   readonly start: string
   readonly end: string
 }
@@ -14,7 +14,7 @@ export interface KeyRange {
  * The range of a request or permission: a single key if `end` is '', all keys from `key` on if it
  * is '\0', and otherwise the keys before `end`.
  */
-export function keyRange(key: string, end: string): KeyRange {
+export function keyRange(key: string, end: string): KeyInterval {
   if (end === '') return { start: key, end: `${key}\0` }
   return { start: key, end: end === '\0' ? AFTER_ALL_KEYS : end }
 }
@@ -23,12 +23,12 @@ export class KeyRanges {
   /** The end of each range, by its start. */
   readonly #ends = new SortedMap<string>()
 
-  constructor(ranges: readonly KeyRange[]) {
+  constructor(ranges: readonly KeyInterval[]) {
     for (const range of ranges) this.add(range)
   }
 
   /** Merges a range with those that it overlaps or touches. An empty range is ignored. */
-  add({ start, end }: KeyRange): void {
+  add({ start, end }: KeyInterval): void {
     if (start >= end) return
     let [first, last] = [start, end]
     let other = this.#ends.floor(end)
@@ -48,7 +48,7 @@ export class KeyRanges {
 }
 
 /** Whether each key of the range is in one of the sets. An empty range counts as its start. */
-export function coverTogether(sets: readonly KeyRanges[], { start, end }: KeyRange): boolean {
+export function coverTogether(sets: readonly KeyRanges[], { start, end }: KeyInterval): boolean {
   let from = start
   for (;;) {
     let reached = from

@@ -11,7 +11,7 @@ import type {
   AuthUserAddRequest,
   AuthUserChangePasswordRequest,
 } from '../../wire/rpc.js'
-import { coverTogether, type KeyRange } from './key-ranges.js'
+import { coverTogether, type KeyInterval } from './key-ranges.js'
 import { type AccessType, type AllowedKeys, allowedKeysOf, isRange } from './permissions.js'
 import { StoredRole } from './stored-role.js'
 import {
@@ -211,7 +211,7 @@ export class V3AuthState implements AuthView {
   }
 
   /** Whether a non-admin user has this access to all keys of a range. */
-  mayTouchRange(name: string, range: KeyRange, access: AccessType): boolean {
+  mayTouchRange(name: string, range: KeyInterval, access: AccessType): boolean {
     const sets = this.#allowedKeysOf(name).map((keys) => keys[access])
     return coverTogether(sets, range)
   }

@@ -1,5 +1,5 @@
 import { type Revision, revision } from '../../base/ids.js'
-import { findChanges, type KeyRange, readChanges } from './indexed-events.js'
+import { findChanges, readChanges, type WatchedRange } from './indexed-events.js'
 import type { Row } from './rows.js'
 import type { StoreClosed } from './store-closed.js'
 import { eventOfRow, type StoreEvent } from './store-event.js'
@@ -25,7 +25,7 @@ export interface EventsWanted {
    * The only keys whose events are needed. If the key index finds all their events within
    * `bytesMax` and `eventsMax`, the read returns just those, regardless of `revisionsMax`.
    */
-  readonly ranges?: Iterable<KeyRange> | undefined
+  readonly ranges?: Iterable<WatchedRange> | undefined
 }
 
 /** Events of past revisions, or why there are none. */

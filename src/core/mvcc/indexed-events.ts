@@ -9,7 +9,7 @@ import { deleteEvent, eventOfRow, type StoreEvent } from './store-event.js'
 import type { StoreState } from './store-state.js'
 
 /** `end` is as in `RangeQuery`. */
-export type KeyRange = Readonly<{ key: string; end: string }>
+export type WatchedRange = Readonly<{ key: string; end: string }>
 
 interface Bounds {
   /** The first and the last revision, inclusive. `from` is above the compacted revision. */
@@ -23,7 +23,7 @@ interface Bounds {
 /** All changes in the ranges, in revision order; undefined if they exceed a limit. */
 export function findChanges(
   { index }: StoreState,
-  ranges: Iterable<KeyRange>,
+  ranges: Iterable<WatchedRange>,
   { from, to, stepsMax, bytesMax }: Bounds,
 ): KeyChange[] | undefined {
   const changes: KeyChange[] = []

@@ -9,7 +9,7 @@ import type { Leadership } from '../raft/leadership.js'
 import type { RaftLoop } from '../raft/raft-loop.js'
 import type { WalWriter } from '../raft/wal-writer.js'
 import type { SpaceMonitor } from './space-monitor.js'
-import { TickHistory } from './tick-history.js'
+import { TickSamples } from './tick-samples.js'
 
 /** Time for the messages of an election that starts at the longest randomized timeout. */
 const VOTING_TICKS = 2
@@ -43,8 +43,8 @@ export class MemberHealth {
   readonly #options: MemberHealthOptions
   readonly #requestTicks: number
   readonly #followerSilenceTicksMax: number
-  readonly #commits: TickHistory
-  readonly #startedWrites: TickHistory
+  readonly #commits: TickSamples
+  readonly #startedWrites: TickSamples
   /** The tick of each peer's last message. Peers that have fallen silent are dropped. */
   readonly #heardTicks = new Map<MemberId, number>()
   readonly #tickListeners: (() => void)[] = []
@@ -69,8 +69,8 @@ export class MemberHealth {
     this.#requestTicks = Math.ceil(requestTimeoutMs(settings) / settings.tickMs)
     this.#followerSilenceTicksMax = 2 * settings.electionTicks + VOTING_TICKS
     this.#silenceTicksMax = this.#followerSilenceTicksMax
-    this.#commits = new TickHistory(this.#requestTicks)
-    this.#startedWrites = new TickHistory(this.#requestTicks)
+    this.#commits = new TickSamples(this.#requestTicks)
+    this.#startedWrites = new TickSamples(this.#requestTicks)
   }
 
   /** A member becomes unhealthy only at a tick, and recovers at once. Cheap while it is healthy. */

@@ -1,4 +1,4 @@
-import type { ClientTraffic } from '../../diagnosis/client-groups.js'
+import type { ClientTraffic } from '../../base/client-traffic.js'
 import type { OpenStream } from '../../ports/rpc.js'
 import type { ClientCertificate } from '../../wire/overviewpb.js'
 

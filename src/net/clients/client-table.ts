@@ -1,4 +1,4 @@
-import { loadOf } from '../../diagnosis/client-groups.js'
+import { loadOf } from '../../base/client-traffic.js'
 import type { Client, ClientsResponse } from '../../wire/overviewpb.js'
 import {
   ClientConnection,

@@ -33,7 +33,7 @@ const COLLECTED_GROWTH_SHARE = 1 / 4
 const REQUEST_MEMORY_FACTOR = 24
 
 /** One measurement. */
-export interface MemoryUse {
+export interface MemoryMeasurement {
   /** Infinite if only the heap is limited. */
   readonly limitBytes: number
   readonly usedBytes: number
@@ -61,14 +61,14 @@ export type Occasion =
 export type Stage = 'young' | 'whole'
 export type Collection = 'minor' | 'major' | 'compact'
 
-const canCollectHeap = (use: MemoryUse): boolean =>
+const canCollectHeap = (use: MemoryMeasurement): boolean =>
   use.canForceCollections && use.heapBytes <= COLLECTED_HEAP_BYTES_MAX
 
 /** The collection to force in this stage, if any. */
 export function collectionFor(
   occasion: Occasion,
   stage: Stage,
-  use: MemoryUse,
+  use: MemoryMeasurement,
 ): Collection | undefined {
   if (!use.canForceCollections) return undefined
   if (stage === 'young') return needsMinor(occasion, use) ? 'minor' : undefined
@@ -77,14 +77,14 @@ export function collectionFor(
   return canCollectHeap(use) && needsMajor(occasion, use) ? 'major' : undefined
 }
 
-function needsMinor(occasion: Occasion, use: MemoryUse): boolean {
+function needsMinor(occasion: Occasion, use: MemoryMeasurement): boolean {
   if (occasion.kind === 'sample') return use.usedBytes >= use.limitBytes * MINOR_COLLECTION_SHARE
   if (occasion.kind === 'headroom') return isHeadroomShrinking(use, occasion.lowestBytes)
   // V8 shrinks the young generation if little was allocated since the last collection.
   return occasion.kind === 'pause'
 }
 
-function needsMajor(occasion: Occasion, use: MemoryUse): boolean {
+function needsMajor(occasion: Occasion, use: MemoryMeasurement): boolean {
   switch (occasion.kind) {
     case 'sample': {
       const { isMajorDue, isHeapFull: wasFull } = occasion
@@ -105,39 +105,47 @@ function needsMajor(occasion: Occasion, use: MemoryUse): boolean {
   }
 }
 
-function isHeadroomShrinking({ usedBytes, limitBytes }: MemoryUse, lowestBytes: number): boolean {
+function isHeadroomShrinking(
+  { usedBytes, limitBytes }: MemoryMeasurement,
+  lowestBytes: number,
+): boolean {
   // If the process is above its limit and still runs, nothing enforces the limit.
   if (usedBytes <= shortageBytes(limitBytes) || usedBytes > limitBytes) return false
   return usedBytes > lowestBytes + (limitBytes - lowestBytes) * COLLECTED_GROWTH_SHARE
 }
 
 /** Whether the old generation is nearly full. */
-export function isHeapFull(use: MemoryUse, wasFull: boolean): boolean {
+export function isHeapFull(use: MemoryMeasurement, wasFull: boolean): boolean {
   const collectedShare = wasFull ? HEAP_RELIEVED_SHARE : HEAP_SHORTAGE_SHARE
   const share = canCollectHeap(use) ? collectedShare : UNCOLLECTED_HEAP_SHARE
   return use.heapBytes > use.heapBytesMax * share
 }
 
 /** Whether the process has only its headroom left. */
-export function isProcessFull({ usedBytes, limitBytes }: MemoryUse, wasShort: boolean): boolean {
+export function isProcessFull(
+  { usedBytes, limitBytes }: MemoryMeasurement,
+  wasShort: boolean,
+): boolean {
   if (!Number.isFinite(limitBytes)) return false
   return usedBytes > shortageBytes(limitBytes) - (wasShort ? limitBytes * HYSTERESIS_SHARE : 0)
 }
 
 /** Whether a request of this size would reach the headroom. */
-export const isTooLarge = ({ usedBytes, limitBytes }: MemoryUse, requestBytes: number): boolean =>
-  usedBytes + requestBytes * REQUEST_MEMORY_FACTOR > shortageBytes(limitBytes)
+export const isTooLarge = (
+  { usedBytes, limitBytes }: MemoryMeasurement,
+  requestBytes: number,
+): boolean => usedBytes + requestBytes * REQUEST_MEMORY_FACTOR > shortageBytes(limitBytes)
 
 /** Whether a request of this size fits, even after the use has grown by the hysteresis. */
-export const fitsAmply = (use: MemoryUse, requestBytes: number): boolean =>
+export const fitsAmply = (use: MemoryMeasurement, requestBytes: number): boolean =>
   !isHeapFull(use, true) &&
   !isProcessFull({ ...use, usedBytes: use.usedBytes + requestBytes * REQUEST_MEMORY_FACTOR }, true)
 
-export const isUseHigh = ({ usedBytes, limitBytes }: MemoryUse): boolean =>
+export const isUseHigh = ({ usedBytes, limitBytes }: MemoryMeasurement): boolean =>
   usedBytes > shortageBytes(limitBytes) * HIGH_USE_SHARE
 
 /** See `MemoryMonitor.usedShare`: the higher of the fractions of the process and of the heap. */
-export const usedShareOf = (use: MemoryUse): number =>
+export const usedShareOf = (use: MemoryMeasurement): number =>
   Math.max(
     use.usedBytes / shortageBytes(use.limitBytes),
     use.heapBytes / (use.heapBytesMax * HEAP_SHORTAGE_SHARE),

@@ -11,7 +11,7 @@ import {
   isProcessFull,
   isTooLarge,
   isUseHigh,
-  type MemoryUse,
+  type MemoryMeasurement,
   type Occasion,
   usedShareOf,
 } from './memory-policy.js'
@@ -27,7 +27,7 @@ const PARSED_BODY_FACTOR = 4
 
 /** Called when a shortage of memory begins or ends. */
 export type ShortageListener = (
-  shortage: Readonly<{ isShortOfMemory: boolean; isHeapFull: boolean; use: MemoryUse }>,
+  shortage: Readonly<{ isShortOfMemory: boolean; isHeapFull: boolean; use: MemoryMeasurement }>,
 ) => void
 
 /**
@@ -38,7 +38,7 @@ export class ProcessMemoryMonitor implements MemoryMonitor {
   readonly #onShortage: ShortageListener | undefined
   readonly #heapBytesMax = oldGenerationBytesMax()
   #limitBytes: number
-  #sampled: MemoryUse
+  #sampled: MemoryMeasurement
   #isShortOfMemory = false
   #isHeapFull = false
   #trafficBytes = 0
@@ -149,7 +149,9 @@ export class ProcessMemoryMonitor implements MemoryMonitor {
     this.#collect({ kind })
   }
 
-  #collect(occasion: Occasion): Readonly<{ before: MemoryUse; use: MemoryUse; isMajor: boolean }> {
+  #collect(
+    occasion: Occasion,
+  ): Readonly<{ before: MemoryMeasurement; use: MemoryMeasurement; isMajor: boolean }> {
     const before = this.#measure()
     let use = before
     let isMajor = false
@@ -165,7 +167,7 @@ export class ProcessMemoryMonitor implements MemoryMonitor {
     return { before, use, isMajor }
   }
 
-  #measure(): MemoryUse {
+  #measure(): MemoryMeasurement {
     const limitBytes = this.#limitBytes
     return {
       limitBytes,

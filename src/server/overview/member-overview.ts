@@ -1,6 +1,6 @@
 import type { Metrics } from '../../api/ops/metrics.js'
+import { ChartSamples, SAMPLE_INTERVAL_MS } from '../../api/v3/overview/chart-samples.js'
 import { diagnosticMetrics } from '../../api/v3/overview/diagnostic-metrics.js'
-import { MemberHistory, SAMPLE_INTERVAL_MS } from '../../api/v3/overview/member-history.js'
 import type {
   OverviewPart,
   OverviewSource,
@@ -31,7 +31,7 @@ import {
   SlowRequestsResponse,
 } from '../../wire/overviewpb.js'
 import type { ServerTimers } from '../lifecycle/server-timers.js'
-import { HistorySampler } from './history-sampler.js'
+import { ChartSampler } from './chart-sampler.js'
 
 /** Path prefix on the peer port, followed by the name of the part. etcd does not have it. */
 const PEER_PATH = '/members/overview/'
@@ -63,13 +63,13 @@ interface MemberOverviewOptions {
 /** Serves this member's overview, and fetches that of its peers. */
 export class MemberOverview implements OverviewSource {
   readonly #options: MemberOverviewOptions
-  readonly #history = new MemberHistory()
+  readonly #history = new ChartSamples()
   readonly #revisions = new RevisionHistory()
 
   constructor(options: MemberOverviewOptions) {
     const { metrics, clock, timers } = options
     this.#options = options
-    const sampler = new HistorySampler(metrics, options, clock.monotonicMs())
+    const sampler = new ChartSampler(metrics, options, clock.monotonicMs())
     timers.every(CLIENT_SAMPLE_INTERVAL_MS, () => options.clients.sample())
     timers.every(SAMPLE_INTERVAL_MS, () => {
       options.slowRequests.rotate()
@@ -84,7 +84,7 @@ export class MemberOverview implements OverviewSource {
     })
   }
 
-  history(): ReturnType<MemberHistory['samples']> {
+  history(): ReturnType<ChartSamples['samples']> {
     return this.#history.samples(this.#options.clock.monotonicMs())
   }
 

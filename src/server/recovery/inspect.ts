@@ -21,8 +21,8 @@ import {
   inspectDatabase,
   inspectEngine,
 } from './inspect-backend.js'
-import { findCatchUp, findRebuild } from './inspect-history.js'
 import { findProgress, snapshotsAfter } from './inspect-progress.js'
+import { findCatchUp, findRebuild } from './inspect-rebuild.js'
 import { findStalePaths } from './inspect-restore.js'
 import { findExpendable } from './inspect-space.js'
 import { inspectWal, snapshotNames } from './inspect-wal.js'

@@ -5,7 +5,7 @@ import { type FetchOutcome, WalOnlyMember } from '../../member/repair/wal-only-m
 import type { PeerTransport } from '../../net/peer/peer-transport.js'
 import { nodeDisk } from '../../platform/fs/disk.js'
 import type { LevelEngines } from '../../platform/leveldb/level-engines.js'
-import { ClusterHistory } from '../bootstrap/cluster-history.js'
+import { LocalHistoryId } from '../bootstrap/local-history-id.js'
 import { databaseStage } from '../datadir/receive-etcd-snapshot.js'
 import type { ClusterPorts } from '../recovery/apply-self-repair.js'
 import { memberSettingsOf } from './member-settings.js'
@@ -19,7 +19,7 @@ export function clusterPorts(context: StartupContext, engines: LevelEngines): Cl
     fetchBackend: async (start, membership, goal) => {
       let member: WalOnlyMember<PeerTransport> | undefined
       const run = (onOutcome: (outcome: FetchOutcome) => void): void => {
-        const history = new ClusterHistory({ disk: nodeDisk, dataDir, start, clock, log })
+        const history = new LocalHistoryId({ disk: nodeDisk, dataDir, start, clock, log })
         member = new WalOnlyMember({
           start,
           membership,

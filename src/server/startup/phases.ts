@@ -39,9 +39,9 @@ import type { Wal } from '../../store/wal/wal.js'
 import type { WalOptions } from '../../store/wal/wal-options.js'
 import type { Entry } from '../../wire/raftpb.js'
 import { backupsProblem } from '../bootstrap/backups-guard.js'
-import { ClusterHistory } from '../bootstrap/cluster-history.js'
 import { findStart } from '../bootstrap/find-start.js'
 import { isJoinableVersion } from '../bootstrap/join-version-check.js'
+import { LocalHistoryId } from '../bootstrap/local-history-id.js'
 import type { CopyProtection } from '../datadir/copy-protection.js'
 import { databaseStage } from '../datadir/receive-etcd-snapshot.js'
 import type { Closers } from '../lifecycle/closers.js'
@@ -49,7 +49,7 @@ import type { ServerTimers } from '../lifecycle/server-timers.js'
 import type { StartupAbort } from '../lifecycle/startup-abort.js'
 import type { CacheSizes } from '../memory/memory-limit.js'
 import type { AppendTraffic } from '../metrics/append-traffic.js'
-import { exportHistoryMismatches } from '../metrics/history-metrics.js'
+import { exportHistoryMismatches } from '../metrics/history-id-metrics.js'
 import { memberObserver } from '../metrics/member-metrics.js'
 import { peerObserver } from '../metrics/server-metrics.js'
 import { createLeaderCalls, createLeasePool } from '../peer-port/leader-calls.js'
@@ -244,7 +244,7 @@ export function prepareBackend(context: StartupContext): LevelEngines {
 export function createTransport(
   context: StartupContext,
   start: StartPoint,
-  parts: Readonly<{ events: PeerEvents; history: ClusterHistory }>,
+  parts: Readonly<{ events: PeerEvents; history: LocalHistoryId }>,
 ): PeerTransport {
   const { clock, closers, config, log, metrics } = context
   const transport = new PeerTransport({
@@ -263,7 +263,7 @@ export function createTransport(
 }
 
 /** Creates the member from its persisted state, without starting it. */
-export async function restoreMember(
+export async function openMember(
   context: StartupContext,
   start: StartPoint,
   { engine, engines }: OpenedBackend,
@@ -276,7 +276,7 @@ export async function restoreMember(
   closers.add('password threads', () => passwords.close())
   const leasePool = createLeasePool(calls)
   closers.add('connections for lease requests', () => leasePool.destroy())
-  const history = new ClusterHistory({ disk: nodeDisk, dataDir: config.dataDir, start, clock, log })
+  const history = new LocalHistoryId({ disk: nodeDisk, dataDir: config.dataDir, start, clock, log })
   exportHistoryMismatches(metrics, history.mismatches, clock)
   const onEntryApplied = (entry: Entry): void => {
     history.onEntryApplied(entry)

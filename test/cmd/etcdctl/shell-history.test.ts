@@ -3,7 +3,11 @@ import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
-import { History, historyFile, isKept } from '../../../src/cmd/etcdctl/commands/shell/history.js'
+import {
+  History,
+  historyFile,
+  isKept,
+} from '../../../src/cmd/etcdctl/commands/shell/history-file.js'
 import { expectMode } from '../../support/systems.js'
 
 test.each([

@@ -1,12 +1,20 @@
-import { planRestore, type RestorePlan, type RestoreRequest } from '../../../../src/restore/plan.js'
+import {
+  planRestore,
+  type RestorePlan,
+  type RestoreRequest,
+} from '../../../../src/key-restore/plan.js'
 import {
   failedCount,
   type Outcome,
   type RestoreReport,
   writtenCount,
-} from '../../../../src/restore/report.js'
-import { previewRestore, RestoreInterrupted, runRestore } from '../../../../src/restore/restore.js'
-import { historyAt } from '../../../../src/restore/scan.js'
+} from '../../../../src/key-restore/report.js'
+import {
+  previewRestore,
+  RestoreInterrupted,
+  runRestore,
+} from '../../../../src/key-restore/restore.js'
+import { historyAt } from '../../../../src/key-restore/scan.js'
 import { writeAddress } from '../../../data/address.js'
 import type { ByteString } from '../../../data/byte-string.js'
 import { countOf, countText } from '../../../data/format-numbers.js'

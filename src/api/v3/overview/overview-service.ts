@@ -19,7 +19,7 @@ import {
 } from '../../../wire/overviewpb.js'
 import { failureOf, failureOfThrown, unary } from '../method.js'
 import type { ServiceContext } from '../service-context.js'
-import type { Samples } from './member-history.js'
+import type { Samples } from './chart-samples.js'
 import { spaceMethod } from './space-method.js'
 
 const REASONS = {

@@ -3,7 +3,7 @@ import { prefixEnd } from '../../../base/prefix-end.js'
 import { badArguments } from '../../../cli/command-failure.js'
 import type { FlagValues } from '../../../cli/flag.js'
 
-export interface KeyRange {
+export interface RangeArgument {
   readonly key: Uint8Array
   /** Empty for a single key; `\0` for all keys from `key` on. */
   readonly rangeEnd: Uint8Array
@@ -14,7 +14,11 @@ const LOWEST = new Uint8Array(1)
 const ONE_KEY = new Uint8Array(0)
 
 /** The keys of `KEY [END]` with `--prefix` and `--from-key`. */
-export function keyRangeOf(flags: FlagValues, args: readonly string[], command: string): KeyRange {
+export function keyRangeOf(
+  flags: FlagValues,
+  args: readonly string[],
+  command: string,
+): RangeArgument {
   const isPrefix = flags.isOn('prefix')
   const isFromKey = flags.isOn('from-key')
   const [first, end] = args

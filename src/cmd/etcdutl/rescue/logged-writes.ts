@@ -5,7 +5,7 @@ import { openEntry, type V3Request } from '../../../wire/raft-envelope.js'
 import type { Entry } from '../../../wire/raftpb.js'
 import type { Compare, PutRequest, RequestOp, TxnRequest } from '../../../wire/rpc.js'
 
-export interface KeyRange {
+export interface WrittenRange {
   readonly key: Uint8Array
   readonly rangeEnd: Uint8Array
 }
@@ -13,7 +13,7 @@ export interface KeyRange {
 /** A put or a deletion. It is conditional if a comparison decides whether it happens. */
 export type Write = { readonly isConditional: boolean } & (
   | { readonly put: PutRequest }
-  | { readonly put?: undefined; readonly range: KeyRange }
+  | { readonly put?: undefined; readonly range: WrittenRange }
 )
 
 export function requestOf(entry: Entry): V3Request | undefined {
@@ -47,7 +47,7 @@ export function writesOf(
 }
 
 /** The keys on whose stored values the outcome of an entry may depend. */
-export function valuesReadBy(entry: Entry): readonly KeyRange[] {
+export function valuesReadBy(entry: Entry): readonly WrittenRange[] {
   const compares: Compare[] = []
   const writes = writesOf(operationsOf(requestOf(entry)), (txn) => {
     compares.push(...txn.compare.filter(({ target }) => target === 'VALUE'))
@@ -61,7 +61,10 @@ export function valuesReadBy(entry: Entry): readonly KeyRange[] {
 }
 
 /** The keys of a sorted list that lie in a range. */
-export function keysIn(sorted: readonly string[], { key, rangeEnd }: KeyRange): readonly string[] {
+export function keysIn(
+  sorted: readonly string[],
+  { key, rangeEnd }: WrittenRange,
+): readonly string[] {
   const lowerBound = (wanted: string): number => {
     let [low, high] = [0, sorted.length]
     while (low < high) {

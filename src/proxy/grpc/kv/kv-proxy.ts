@@ -20,14 +20,14 @@ import {
   type Upstream,
 } from '../upstream/upstream.js'
 import type { KvCalls } from './kv-calls.js'
-import { type KeyRange, RangeCache } from './range-cache.js'
+import { type CachedRange, RangeCache } from './range-cache.js'
 
 const service = (name: string): string => `/etcdserverpb.KV/${name}`
 
 const rangeOf = (request: {
   readonly key: Uint8Array
   readonly rangeEnd: Uint8Array
-}): KeyRange => ({
+}): CachedRange => ({
   key: latin1FromBytes(request.key),
   end: latin1FromBytes(request.rangeEnd),
 })
@@ -155,7 +155,10 @@ export class KvProxy {
   }
 
   /** Invalidates before and after the write: a concurrent read may have cached the old value. */
-  async #write(ranges: readonly KeyRange[], write: () => Promise<Uint8Array>): Promise<Uint8Array> {
+  async #write(
+    ranges: readonly CachedRange[],
+    write: () => Promise<Uint8Array>,
+  ): Promise<Uint8Array> {
     const invalidate = (): void => {
       for (const range of ranges) this.#cache.invalidate(range)
       this.#options.metrics.cacheSize(this.#cache.size)
@@ -179,7 +182,7 @@ function rejection(code: 'COMPACTED' | 'EMPTY_KEY' | 'TOO_MANY_OPS'): ClientErro
   return callFailure(grpc as GrpcStatus, message)
 }
 
-function writtenRanges({ success, failure: otherwise }: rpc.TxnRequest): KeyRange[] {
+function writtenRanges({ success, failure: otherwise }: rpc.TxnRequest): CachedRange[] {
   return [...success, ...otherwise].flatMap((op) => {
     if (op.requestPut !== undefined) return [{ key: latin1FromBytes(op.requestPut.key), end: '' }]
     if (op.requestDeleteRange !== undefined) return [rangeOf(op.requestDeleteRange)]

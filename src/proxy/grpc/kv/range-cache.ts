@@ -9,12 +9,12 @@ const ENTRY_BYTES_MAX = BYTES_MAX / 16
 const AGE_MS_MAX = 1000
 
 /** Keys as latin1: `end` is '' for one key, '\0' for all keys from `key` on, else exclusive. */
-export interface KeyRange {
+export interface CachedRange {
   readonly key: string
   readonly end: string
 }
 
-interface Entry extends KeyRange {
+interface Entry extends CachedRange {
   readonly response: Uint8Array
   readonly revision: number
 }
@@ -26,11 +26,11 @@ export interface RequestStamp {
   readonly expiresAtMs: number
 }
 
-const endOf = ({ key, end }: KeyRange): string | undefined =>
+const endOf = ({ key, end }: CachedRange): string | undefined =>
   end === '' ? `${key}\0` : end === '\0' ? undefined : end
 
 /** Whether two ranges have a key in common. */
-export function overlaps(one: KeyRange, other: KeyRange): boolean {
+export function overlaps(one: CachedRange, other: CachedRange): boolean {
   const oneEnd = endOf(one)
   const otherEnd = endOf(other)
   return (
@@ -105,7 +105,7 @@ export class RangeCache {
   }
 
   /** Drops the responses that a write to this range affects. */
-  invalidate(range: KeyRange): void {
+  invalidate(range: CachedRange): void {
     this.#generation += 1
     const isOne = range.end === ''
     if (isOne) for (const request of [...(this.#byKey.get(range.key) ?? [])]) this.#remove(request)

@@ -6,7 +6,7 @@ import type { Watch, WatchOptions } from '../../../client/watch/watch.js'
 import { sleep } from '../../../platform/timers.js'
 import type { Log } from '../../../ports/log.js'
 import type { KvCalls } from '../kv/kv-calls.js'
-import type { KeyRange } from '../kv/range-cache.js'
+import type { CachedRange } from '../kv/range-cache.js'
 import type { KeyNamespace } from '../upstream/key-namespace.js'
 import { LeaseSession } from '../upstream/lease-session.js'
 import { type Caller, optionsOf, proxyCaller, type Upstream } from '../upstream/upstream.js'
@@ -79,7 +79,7 @@ export class LeaseHolder {
     return this.lease === undefined ? undefined : this.#keys.use(name)
   }
 
-  within(range: KeyRange): readonly LeasedKey[] {
+  within(range: CachedRange): readonly LeasedKey[] {
     return this.lease === undefined ? [] : this.#keys.within(range)
   }
 

@@ -2,7 +2,7 @@ import { ownedBytes } from '../../../base/bytes/owned-bytes.js'
 import { invariant } from '../../../base/invariant.js'
 import type { KeyValue } from '../../../wire/mvccpb.js'
 import type * as rpc from '../../../wire/rpc.js'
-import { type KeyRange, overlaps } from '../kv/range-cache.js'
+import { type CachedRange, overlaps } from '../kv/range-cache.js'
 
 /** Maximum number of leased keys, and their maximum total size. */
 const KEYS_MAX = 8192
@@ -101,7 +101,7 @@ export class LeasedKeys {
     return key
   }
 
-  within(range: KeyRange): readonly LeasedKey[] {
+  within(range: CachedRange): readonly LeasedKey[] {
     if (range.end === '') {
       const key = this.#keys.get(range.key)
       return key === undefined ? [] : [key]

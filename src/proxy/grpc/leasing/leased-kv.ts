@@ -3,7 +3,7 @@ import type { LeaseId } from '../../../base/ids.js'
 import type { Codec } from '../../../wire/codec.js'
 import * as rpc from '../../../wire/rpc.js'
 import type { KvCalls } from '../kv/kv-calls.js'
-import type { KeyRange } from '../kv/range-cache.js'
+import type { CachedRange } from '../kv/range-cache.js'
 import type { AnonymousAccess } from '../upstream/anonymous-access.js'
 import { type Caller, callFailure, isAuthenticated } from '../upstream/upstream.js'
 import {
@@ -304,7 +304,7 @@ export class LeasedKv implements KvCalls {
 
 const decodeTxn = (bytes: Uint8Array): rpc.TxnResponse => rpc.TxnResponse.decode(bytes)
 
-function rangeOf(keys: Keys): KeyRange {
+function rangeOf(keys: Keys): CachedRange {
   return { key: latin1FromBytes(keys.key), end: latin1FromBytes(keys.rangeEnd) }
 }
 

@@ -6,7 +6,7 @@ import {
   rowsOf,
   summaryText,
 } from '../../../../console/data/cluster/chart-data.js'
-import { HOUR_MS, MemberHistory, SERIES } from '../../../../console/data/cluster/history.js'
+import { ChartSamples, HOUR_MS, SERIES } from '../../../../console/data/cluster/history.js'
 
 const NOW_MS = Date.parse('2026-01-01T12:00:00')
 const SAMPLE_MS = 10_000
@@ -24,7 +24,7 @@ const answer = (values: readonly number[], ageMs = 0) => ({
 })
 
 test('samples get their timestamps and are scaled to their unit', () => {
-  const history = new MemberHistory()
+  const history = new ChartSamples()
   history.update(answer([30, -1, 50], 4000), NOW_MS)
   expect(history.points(series('requests'))).toEqual([
     { timeMs: NOW_MS - 24_000, value: 3 },
@@ -35,7 +35,7 @@ test('samples get their timestamps and are scaled to their unit', () => {
 })
 
 test('samples from before a restart are kept until they are an hour old', () => {
-  const history = new MemberHistory()
+  const history = new ChartSamples()
   history.update(answer([1, 2, 3]), NOW_MS)
   history.update({ outcome: 'UNREACHABLE' }, NOW_MS + 60_000)
   expect(history.state).toBe('down')
@@ -80,7 +80,7 @@ test('an axis ends at a round number that no value exceeds', () => {
 })
 
 test('a chart has a text summary', () => {
-  const history = new MemberHistory()
+  const history = new ChartSamples()
   expect(summaryText(watchers, history.points(watchers))).toContain('no data')
   history.update(answer([7, 7]), NOW_MS)
   expect(summaryText(watchers, history.points(watchers))).toBe('7 at 12:00, unchanged since 11:59')

@@ -4,7 +4,7 @@ import { expect, test, vi } from 'vitest'
 import { exactnessText, momentText } from '../../../../console/data/keys/past-revision.js'
 import type { MemberClient } from '../../../../console/member/member-client.js'
 import { readRevisionObservations } from '../../../../console/member/overview-reader.js'
-import { type RevisionObservation, revisionAt } from '../../../../src/restore/revision-times.js'
+import { type RevisionObservation, revisionAt } from '../../../../src/key-restore/revision-times.js'
 
 const timeMs = new Date(2024, 5, 10, 14, 5).getTime()
 const nowMs = timeMs + 3_600_000

@@ -13,7 +13,7 @@ import {
   AuthRoleListResponse,
   AuthRoleRevokePermissionResponse,
 } from '../../../../wire/rpc.js'
-import type { KeyRange } from '../../arguments/key-range.js'
+import type { RangeArgument } from '../../arguments/key-range.js'
 import { headerFields } from '../../output/fields.js'
 import { messageOutput } from '../../output/message.js'
 import { formatRange, roleOutput } from '../../output/role.js'
@@ -31,7 +31,7 @@ function oneName({ args }: Session, verb: string): string {
 }
 
 /** The key range of a permission. */
-function permissionRange(flags: FlagValues, [first = '', end]: readonly string[]): KeyRange {
+function permissionRange(flags: FlagValues, [first = '', end]: readonly string[]): RangeArgument {
   const isPrefix = flags.isOn('prefix')
   const isFromKey = flags.isOn('from-key')
   if (isPrefix && isFromKey && (end === undefined || first === '')) {

@@ -5,8 +5,8 @@ import { CommandFailure } from '../../../../cli/command-failure.js'
 import type { EtcdClient } from '../../../../client/client.js'
 import { bareReason, ClientError } from '../../../../client/client-error.js'
 import { METHODS } from '../../../../client/methods.js'
+import { retryThrottled } from '../../../../key-restore/throttling.js'
 import { sleep } from '../../../../platform/timers.js'
-import { retryThrottled } from '../../../../restore/throttling.js'
 import type { Event, KeyValue } from '../../../../wire/mvccpb.js'
 import {
   DeleteRangeRequest,

@@ -1,9 +1,9 @@
 import type { EtcdClient } from '../../../../client/client.js'
 import { ClientError } from '../../../../client/client-error.js'
 import { METHODS } from '../../../../client/methods.js'
+import { kindOfRejection } from '../../../../key-restore/key-store.js'
+import { exceedsRate, retryThrottled } from '../../../../key-restore/throttling.js'
 import { sleep } from '../../../../platform/timers.js'
-import { kindOfRejection } from '../../../../restore/key-store.js'
-import { exceedsRate, retryThrottled } from '../../../../restore/throttling.js'
 import { type PutRequest, RequestOp, TxnRequest } from '../../../../wire/rpc.js'
 
 /** Below the default request limits of etcd (1.5 MiB) and of nginx (1 MiB). */

@@ -5,17 +5,17 @@ import { leaseId, revision } from '../../../../base/ids.js'
 import { ClientError } from '../../../../client/client-error.js'
 import { METHODS } from '../../../../client/methods.js'
 import { isTransient } from '../../../../client/recovery.js'
-import type { CalledMethod } from '../../../../net/grpc/client-channel.js'
-import { STATUS } from '../../../../net/grpc/status.js'
-import { sleep } from '../../../../platform/timers.js'
 import {
   type ConditionalWrite,
   type Entry,
   type FailureKind,
   type KeyStore,
   kindOfRejection,
-} from '../../../../restore/key-store.js'
-import { isOverload } from '../../../../restore/throttling.js'
+} from '../../../../key-restore/key-store.js'
+import { isOverload } from '../../../../key-restore/throttling.js'
+import type { CalledMethod } from '../../../../net/grpc/client-channel.js'
+import { STATUS } from '../../../../net/grpc/status.js'
+import { sleep } from '../../../../platform/timers.js'
 import type { KeyValue } from '../../../../wire/mvccpb.js'
 import {
   Compare,

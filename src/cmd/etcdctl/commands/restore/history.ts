@@ -1,6 +1,10 @@
 /** `etcdctl history`. */
 import { badArguments, CommandFailure } from '../../../../cli/command-failure.js'
-import { revisionAt, type TimeBounds, timeBoundsOf } from '../../../../restore/revision-times.js'
+import {
+  revisionAt,
+  type TimeBounds,
+  timeBoundsOf,
+} from '../../../../key-restore/revision-times.js'
 import type { Session } from '../../session/session.js'
 import { DeletionFinder } from './deletion-finder.js'
 import { noTimes, type Observations, readObservations } from './observations.js'

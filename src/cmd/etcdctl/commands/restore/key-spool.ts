@@ -3,7 +3,7 @@ import { closeSync, openSync, readSync, unlinkSync, writeFileSync } from 'node:f
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { invariant } from '../../../../base/invariant.js'
-import type { Entry, Page } from '../../../../restore/key-store.js'
+import type { Entry, Page } from '../../../../key-restore/key-store.js'
 
 const PAGE_BYTES = 2 * 1024 * 1024
 const PAGE_KEYS_MAX = 4096

@@ -1,6 +1,6 @@
 /** Prints the report of a restore. */
 import { bytesFromLatin1 } from '../../../../base/bytes/latin1.js'
-import { OUTCOMES, type Outcome, type RestoreReport } from '../../../../restore/report.js'
+import { OUTCOMES, type Outcome, type RestoreReport } from '../../../../key-restore/report.js'
 import type { Session } from '../../session/session.js'
 import { shownKey } from './selection.js'
 

@@ -2,17 +2,17 @@
 import { badArguments, CommandFailure } from '../../../../cli/command-failure.js'
 import { progressLine } from '../../../../cli/progress-line.js'
 import { ClientError } from '../../../../client/client-error.js'
-import { installNativeLatin1 } from '../../../../platform/native-latin1.js'
-import { type KeyRange, type KeyStore, rangeOfKey } from '../../../../restore/key-store.js'
-import { planRestore, type RestorePlan } from '../../../../restore/plan.js'
-import { failedCount, type RestoreReport, writtenCount } from '../../../../restore/report.js'
+import { type KeyRange, type KeyStore, rangeOfKey } from '../../../../key-restore/key-store.js'
+import { planRestore, type RestorePlan } from '../../../../key-restore/plan.js'
+import { failedCount, type RestoreReport, writtenCount } from '../../../../key-restore/report.js'
 import {
   previewRestore,
   RestoreInterrupted,
   type RestoreOptions,
   runRestore,
-} from '../../../../restore/restore.js'
-import { historyAt, type RestoreSource } from '../../../../restore/scan.js'
+} from '../../../../key-restore/restore.js'
+import { historyAt, type RestoreSource } from '../../../../key-restore/scan.js'
+import { installNativeLatin1 } from '../../../../platform/native-latin1.js'
 import type { Session } from '../../session/session.js'
 import { untilSignal } from '../../session/signals.js'
 import { grpcStore } from './grpc-store.js'

@@ -1,7 +1,7 @@
 /** Finds the revision that a range had at a time, in the cluster's own history. */
 import { CommandFailure } from '../../../../cli/command-failure.js'
-import type { KeyRange } from '../../../../restore/key-store.js'
-import { revisionAt } from '../../../../restore/revision-times.js'
+import type { KeyRange } from '../../../../key-restore/key-store.js'
+import { revisionAt } from '../../../../key-restore/revision-times.js'
 import type { Session } from '../../session/session.js'
 import { DeletionFinder } from './deletion-finder.js'
 import { noTimes, readObservations } from './observations.js'

@@ -3,8 +3,8 @@ import { bytesFromLatin1, latin1FromBytes } from '../../../../base/bytes/latin1.
 import { keyText } from '../../../../base/format/key-text.js'
 import { badArguments } from '../../../../cli/command-failure.js'
 import { unsupportedFormat } from '../../../../cli/output-format.js'
-import { type KeyRange, rangeOfKey } from '../../../../restore/key-store.js'
-import { keyRangeOf, type KeyRange as WireRange } from '../../arguments/key-range.js'
+import { type KeyRange, rangeOfKey } from '../../../../key-restore/key-store.js'
+import { keyRangeOf, type RangeArgument } from '../../arguments/key-range.js'
 import type { Session } from '../../session/session.js'
 
 const SHOWN_KEY_LENGTH_MAX = 200
@@ -22,7 +22,7 @@ export function selectedRange({ flags, args }: Session, command: string): KeyRan
 }
 
 /** A range as a request has it. */
-export const wireRange = ({ key, end }: KeyRange): WireRange => ({
+export const wireRange = ({ key, end }: KeyRange): RangeArgument => ({
   key: bytesFromLatin1(key),
   rangeEnd: bytesFromLatin1(end === rangeOfKey(key).end ? '' : end),
 })

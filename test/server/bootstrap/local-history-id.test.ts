@@ -8,7 +8,7 @@ import { LoweredLog } from '../../../src/cmd/etcdutl/datadir/lower-version.js'
 import { MemoryStorage } from '../../../src/core/raft/memory-storage.js'
 import { areDifferentHistories, UNKNOWN_HISTORY } from '../../../src/net/peer/context/history-id.js'
 import { nodeDisk } from '../../../src/platform/fs/disk.js'
-import { ClusterHistory } from '../../../src/server/bootstrap/cluster-history.js'
+import { LocalHistoryId } from '../../../src/server/bootstrap/local-history-id.js'
 import { seal } from '../../../src/wire/raft-envelope.js'
 import { ClusterVersionSetRequest, RequestHeader } from '../../../src/wire/raft-request.js'
 import { type Entry, Snapshot, SnapshotMetadata } from '../../../src/wire/raftpb.js'
@@ -57,7 +57,7 @@ function start({ dataDir = newDataDir(), isNew = false, snapshotAt, ...rest }: S
   if (snapshot !== undefined) storage.applySnapshot(snapshot)
   storage.append(rest.stored ?? [])
   const options = { disk: nodeDisk, dataDir, clock, log: new MemoryLog() }
-  const history = new ClusterHistory({ ...options, start: { isNew, storage, snapshot } })
+  const history = new LocalHistoryId({ ...options, start: { isNew, storage, snapshot } })
   history.onRestored(rest.revision ?? 1)
   for (const one of rest.applied ?? []) history.onEntryApplied(one)
   return history

@@ -1,10 +1,10 @@
 // Goal: a member keeps one hour of metric samples, and marks missing ones as unknown.
 import { expect, test } from 'vitest'
 import {
-  MemberHistory,
+  ChartSamples,
   SAMPLE_INTERVAL_MS,
   type Sample,
-} from '../../../../src/api/v3/overview/member-history.js'
+} from '../../../../src/api/v3/overview/chart-samples.js'
 
 const sample = (watchers: number, more: Partial<Sample> = {}): Sample => ({
   requests: 0,
@@ -20,7 +20,7 @@ const sample = (watchers: number, more: Partial<Sample> = {}): Sample => ({
 })
 
 test('starts empty, and keeps the last hour in order', () => {
-  const history = new MemberHistory()
+  const history = new ChartSamples()
   expect(history.samples(7)).toMatchObject({ watchers: [], intervalMs: SAMPLE_INTERVAL_MS })
   for (let at = 0; at < 1000; at++) history.add(sample(at), at * SAMPLE_INTERVAL_MS)
   const { watchers, ageMs } = history.samples(999 * SAMPLE_INTERVAL_MS + 1500)
@@ -29,7 +29,7 @@ test('starts empty, and keeps the last hour in order', () => {
 })
 
 test('unmeasured values and samples missed during a suspend are unknown, not zero', () => {
-  const history = new MemberHistory()
+  const history = new ChartSamples()
   // No gap precedes the first sample, whatever the clock says.
   history.add(sample(1), 70 * SAMPLE_INTERVAL_MS)
   // A slightly late timer does not count as a gap.
@@ -46,7 +46,7 @@ test('unmeasured values and samples missed during a suspend are unknown, not zer
 })
 
 test('values above the 32-bit range are clamped', () => {
-  const history = new MemberHistory()
+  const history = new ChartSamples()
   history.add(sample(1, { storeKibibytes: 2 ** 40 }), 1)
   expect(history.samples(1).storeKibibytes).toEqual([2 ** 31 - 1])
 })

@@ -1,6 +1,6 @@
 import type { MetricName } from '../../api/ops/metric-families.js'
 import type { Metrics } from '../../api/ops/metrics.js'
-import { SAMPLE_INTERVAL_MS, type Sample } from '../../api/v3/overview/member-history.js'
+import { SAMPLE_INTERVAL_MS, type Sample } from '../../api/v3/overview/chart-samples.js'
 import { type Histogram, quantileBetween } from '../../diagnosis/histogram.js'
 import type { Member } from '../../member/member.js'
 import { residentBytes } from '../../platform/process/memory-use.js'
@@ -44,7 +44,7 @@ class BucketGrowth {
 }
 
 /** Derives samples from the existing metrics, so it adds no cost to requests. */
-export class HistorySampler {
+export class ChartSampler {
   readonly #parts: SampledParts
   readonly #requests: BucketGrowth
   readonly #writes: BucketGrowth

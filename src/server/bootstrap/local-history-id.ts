@@ -38,7 +38,7 @@ interface ClusterHistoryOptions {
 
 const isRequest = ({ type, data }: Entry): boolean => type === 'EntryNormal' && data.length > 0
 
-export class ClusterHistory implements LocalHistory {
+export class LocalHistoryId implements LocalHistory {
   readonly #options: ClusterHistoryOptions
   readonly #directory: string
   readonly #path: string

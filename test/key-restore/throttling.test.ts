@@ -1,6 +1,6 @@
 // Goal: a throttled write waits for a rate limit, but not for ever for an overloaded member.
 import { expect, test } from 'vitest'
-import { retryThrottled } from '../../src/restore/throttling.js'
+import { retryThrottled } from '../../src/key-restore/throttling.js'
 
 test.each([
   ['etcdserver: too many requests', 5, 'written'],

@@ -1,12 +1,16 @@
 // Goal: a restore writes what its preview shows, never overwrites a later write, and reports the
 // truth after any interruption. Method: a store in memory whose transactions can be disturbed.
 import { expect, test } from 'vitest'
-import { rangeOfKey } from '../../src/restore/key-store.js'
-import { isLockKey } from '../../src/restore/lock-key.js'
-import { planRestore, type RestoreRequest } from '../../src/restore/plan.js'
-import { failedCount, type RestoreReport } from '../../src/restore/report.js'
-import { previewRestore, type RestoreInterrupted, runRestore } from '../../src/restore/restore.js'
-import { historyAt } from '../../src/restore/scan.js'
+import { rangeOfKey } from '../../src/key-restore/key-store.js'
+import { isLockKey } from '../../src/key-restore/lock-key.js'
+import { planRestore, type RestoreRequest } from '../../src/key-restore/plan.js'
+import { failedCount, type RestoreReport } from '../../src/key-restore/report.js'
+import {
+  previewRestore,
+  type RestoreInterrupted,
+  runRestore,
+} from '../../src/key-restore/restore.js'
+import { historyAt } from '../../src/key-restore/scan.js'
 import { FakeStore, NO_RESPONSE } from './fake-store.js'
 
 const EXACT = { revertsChanged: true, deletesNewer: true }

@@ -3,7 +3,7 @@
 import { expect, test } from 'vitest'
 import { Metrics } from '../../../src/api/ops/metrics.js'
 import { memberObserver } from '../../../src/server/metrics/member-metrics.js'
-import { HistorySampler } from '../../../src/server/overview/history-sampler.js'
+import { ChartSampler } from '../../../src/server/overview/chart-sampler.js'
 
 const transport = { longestRoundTripMs: undefined as number | undefined }
 const member = {
@@ -16,7 +16,7 @@ test('counts and latencies cover the interval since the last sample', () => {
   const metrics = new Metrics()
   const observer = memberObserver(metrics)
   observer.proposalEnded('put', true, 5000)
-  const sampler = new HistorySampler(metrics, { member, transport }, 1000)
+  const sampler = new ChartSampler(metrics, { member, transport }, 1000)
   expect(sampler.take(11_000)).toMatchObject({
     requests: 0,
     writeMicros: undefined,

@@ -6,7 +6,7 @@ import {
   type KeyStore,
   kindOfRejection,
   type RangeQuery,
-} from '../../src/restore/key-store.js'
+} from '../../src/key-restore/key-store.js'
 
 export const NO_RESPONSE = 'no response'
 

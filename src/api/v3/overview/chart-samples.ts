@@ -27,7 +27,7 @@ export type Sample = Readonly<Record<SeriesName, number | undefined>>
 export type Samples = Omit<HistoryResponse, 'outcome'>
 
 /** The last hour of a member's metrics, in ring buffers of a fixed 13 KB. */
-export class MemberHistory {
+export class ChartSamples {
   readonly #rings = SERIES.map((name) => [name, new Int32Array(SAMPLES_MAX)] as const)
   /** The position of the next sample, and the number of samples. */
   #at = 0

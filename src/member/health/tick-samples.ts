@@ -1,7 +1,7 @@
 import { invariant } from '../../base/invariant.js'
 
 /** The values that a counter had at the most recent ticks. */
-export class TickHistory {
+export class TickSamples {
   readonly #values: Float64Array
   #newest = 0
 
