@@ -143,8 +143,6 @@ export class PeerHandler {
     }
     response.setHeader('X-Server-Version', SERVER_VERSION)
     response.setHeader('X-Server-Program', PROGRAM)
-    // Without this header, members of 1.x send a snapshot stream that this member cannot read.
-    response.setHeader('X-Server-Accepts', 'segments')
     response.setHeader('X-Server-Sends', 'backend')
     response.setHeader('X-Etcd-Cluster-ID', clusterIdText)
     if (!this.#isCompatible(request, response)) return

@@ -2,7 +2,6 @@
 import type { IncomingHttpHeaders } from 'node:http'
 import { MIN_CLUSTER_VERSION, PROGRAM, SERVER_VERSION } from '../../../base/version.js'
 import { lacksV2Api, parseVersion } from '../../../core/membership/cluster-version.js'
-import { HISTORY_HEADER } from '../context/history-id.js'
 
 /** The version assumed for a peer that sends no version header. */
 const OLDEST_VERSION = '2.0.0'
@@ -52,11 +51,7 @@ export function supportsStreams(serverVersion: string | undefined): boolean {
 export const programOf = (headers: ReadonlyMap<string, string>): 'etcd' | 'this' =>
   headers.get('x-server-program') === PROGRAM ? 'this' : 'etcd'
 
-/**
- * Whether a request comes from etcd up to 3.5, or from this program. Releases 1.x do not name the
- * program in their requests, but send a history id.
- */
+/** Whether a request comes from etcd up to 3.5, or from this program. */
 export const provesV2Support = (headers: IncomingHttpHeaders): boolean =>
   headers['x-server-program'] === PROGRAM ||
-  HISTORY_HEADER in headers ||
   !lacksV2Api(parseVersion(String(headers['x-server-version'])))
