@@ -44,7 +44,7 @@ export function checkLeaderPriority(examination: Examination): readonly Finding[
     const priority = ({ metrics }: Observation): number => leaderPriorityOf(metrics) ?? 0
     const [best] = voters.toSorted((a, b) => priority(b) - priority(a))
     if (best === undefined || priority(best) === 0) return []
-    const why = 'the leader runs etcd or a release that ignores priorities'
+    const why = 'the leader runs etcd, which ignores priorities'
     return [{ ...finding(best, why, 'move leadership'), commands: moveTo(best) }]
   }
   const { member = '', reason = '' } =

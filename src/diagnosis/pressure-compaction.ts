@@ -8,7 +8,7 @@ export const PRESSURE_FLAG = '--pressure-compaction-retention'
 export const SUGGESTED_PRESSURE_FLAG = `${PRESSURE_FLAG} 5m`
 const PROBE_KEY = 'etcdctl-doctor-probe'
 
-/** Undefined if the member lacks the flag, as etcd and releases before 1.1.0 do. */
+/** Undefined if the member lacks the flag, as etcd does. */
 const retentionOf = ({ metrics }: Observation): number | undefined =>
   metrics?.value('etcd_server_pressure_compaction_retention_seconds')
 

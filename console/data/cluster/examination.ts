@@ -14,7 +14,7 @@ import { alarmsOf } from './alarms.js'
 export interface MemberReport {
   readonly member: MemberEntry
   readonly isUp: boolean
-  /** Undefined if the member is down, or runs etcd or an older version. */
+  /** Undefined if the member is down, or runs etcd. */
   readonly metrics: MemberMetrics | undefined
   /** How far the member's clock is ahead of the browser's; undefined = unknown. */
   readonly clockAheadMs: number | undefined

@@ -23,7 +23,7 @@ const COLUMNS = [
 ]
 const REASONS: Readonly<Record<ClientsOutcome, string>> = {
   UNREACHABLE: 'is not responding',
-  NOT_OFFERED: 'does not list its clients: it runs etcd or an older release',
+  NOT_OFFERED: 'does not list its clients: it runs etcd',
   NOT_SHARED: 'shows its clients only in its own console, because the peers do not use mutual TLS',
 }
 

@@ -19,7 +19,7 @@ interface NamedMember {
 
 const REASONS: Readonly<Record<SlowRequestsOutcome, string>> = {
   UNREACHABLE: 'is not responding',
-  NOT_OFFERED: 'does not record slow requests: it runs etcd or an older release',
+  NOT_OFFERED: 'does not record slow requests: it runs etcd',
   NOT_SHARED:
     'shows its slow requests only in its own console, because the peers do not use mutual TLS',
 }

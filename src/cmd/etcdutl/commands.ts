@@ -1,6 +1,5 @@
 import { API_VERSION, SERVER_VERSION } from '../../base/version.js'
 import type { Command } from '../../cli/command.js'
-import { CommandFailure } from '../../cli/command-failure.js'
 import type { Flag } from '../../cli/flag.js'
 import { ETCD_VERSIONS } from './backend/etcd-versions.js'
 import { completionCommands } from './completion.js'
@@ -207,20 +206,6 @@ const exportCommand: Command<Run> = {
   run: async (read, tools) => (await import('./datadir/run.js')).exportTo(read, tools),
 }
 
-const downgradeFormat: Command<Run> = {
-  use: 'downgrade-format',
-  isExtension: true,
-  isHidden: true,
-  short: 'Removed',
-  flags: [text('data-dir', 'Path to the data directory')],
-  run: async () => {
-    throw new CommandFailure(
-      'downgrade-format was removed: roll back to release 1.0.0 or later, which reads the data ' +
-        'directory without a conversion',
-    )
-  },
-}
-
 const migrate: Command<Run> = {
   use: 'migrate',
   short:
@@ -344,7 +329,6 @@ export const etcdutl: Command<Run> = {
     },
     check,
     ...completionCommands(() => etcdutl),
-    downgradeFormat,
     exportCommand,
     inspect,
     migrate,

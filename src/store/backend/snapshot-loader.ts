@@ -89,7 +89,7 @@ async function loadRecords(engine: KeyValueEngine, reader: ChunkReader): Promise
   const version = magic[SNAPSHOT_MAGIC.length]
   if (version !== STREAM_VERSION) {
     throw invalidSnapshot(
-      `stream version ${version} is not supported; every member must run release 1.0.0 or later`,
+      `stream version ${version} is not supported; every member must run release 2.0.0 or later`,
     )
   }
   const builder = new BackendBuilder(engine)

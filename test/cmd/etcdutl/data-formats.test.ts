@@ -153,11 +153,6 @@ test('every command rejects a later format', async () => {
   }
 })
 
-test('downgrade-format fails, and names the releases to roll back to', async () => {
-  const { code, err } = await run('downgrade-format', '--data-dir', newPath())
-  expect([code, err]).toEqual([1, expect.stringContaining('roll back to release 1.0.0 or later')])
-})
-
 test('defrag leaves all files to the owner of the member', async () => {
   const dataDir = copyOf(2)
   // Only root can change an owner.

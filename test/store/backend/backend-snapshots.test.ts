@@ -131,7 +131,7 @@ describe('snapshot', () => {
   test('in stream version 1 is rejected with the release that the sender needs', async () => {
     const stream = [Uint8Array.of(...SNAPSHOT_MAGIC, 1)]
     await expect(receive(new SimulatedEngines(defer), 1, stream)).rejects.toThrow(
-      'stream version 1 is not supported; every member must run release 1.0.0 or later',
+      'stream version 1 is not supported; every member must run release 2.0.0 or later',
     )
   })
 

@@ -2,11 +2,9 @@
 import { idToHex } from '../../../../base/ids.js'
 import type { EtcdClient } from '../../../../client/client.js'
 import { ClientError } from '../../../../client/client-error.js'
-import { MemberMetrics } from '../../../../diagnosis/member-metrics.js'
 import { STATUS } from '../../../../net/grpc/status.js'
 import { ClientsRequest, ClientsResponse } from '../../../../wire/overviewpb.js'
 import type { Member } from '../../../../wire/rpc.js'
-import { fetchMetrics } from '../../metrics/fetch.js'
 import { callerOf, reasonOf } from '../../session/each-endpoint.js'
 import type { Session } from '../../session/session.js'
 
@@ -15,7 +13,7 @@ const CLIENTS = {
   request: ClientsRequest,
   response: ClientsResponse,
 }
-const OLD_SERVER = 'etcd or an older release'
+const RUNS_ETCD = 'it runs etcd, which does not list clients'
 /** With these, another endpoint may do better. Any other failure is about the caller. */
 const ENDPOINT_FAILURES: readonly number[] = [
   STATUS.UNIMPLEMENTED,
@@ -96,11 +94,11 @@ export class ClientLister {
         failure = `another member responds at ${url}`
       } catch (error) {
         if (ClientError.from(error).status === STATUS.UNIMPLEMENTED)
-          return `it runs ${await this.#serverAt(url)}, which does not list clients`
+          return RUNS_ETCD
         failure = `no response from ${url} (${reasonOf(error)})`
       }
     }
-    if (relayed?.outcome === 'NOT_OFFERED') return `it runs ${OLD_SERVER}`
+    if (relayed?.outcome === 'NOT_OFFERED') return RUNS_ETCD
     if (relayed?.outcome !== 'NOT_SHARED') return failure
     return `${failure}, and other members relay the list only if the peers use mTLS`
   }
@@ -109,14 +107,5 @@ export class ClientLister {
     const caller = this.#callers.get(url) ?? callerOf(this.#session, url, { isQuiet: true })
     this.#callers.set(url, caller)
     return caller
-  }
-
-  async #serverAt(url: string): Promise<string> {
-    const { tls } = await this.#session.settings()
-    const options = { tls, timeoutMs: this.#options.timeoutMs }
-    const metrics = new MemberMetrics(await fetchMetrics(url, options).catch(() => ''))
-    if (metrics.release !== undefined) return `release ${metrics.release}`
-    const version = metrics.samples('etcd_server_version')[0]?.labels.server_version
-    return version === undefined || metrics.hasExtensions ? OLD_SERVER : `etcd ${version}`
   }
 }

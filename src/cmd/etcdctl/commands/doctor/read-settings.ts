@@ -8,6 +8,7 @@ import { SettingsRequest, SettingsResponse } from '../../../../wire/overviewpb.j
 import { callerOf, reasonOf } from '../../session/each-endpoint.js'
 import type { Session } from '../../session/session.js'
 
+const RUNS_ETCD = 'etcd does not report them'
 const SETTINGS = {
   path: '/overviewpb.Overview/Settings',
   request: SettingsRequest,
@@ -24,7 +25,7 @@ async function settingsOf(
 ): Promise<Settings | string> {
   const { endpoint, member, metrics } = observation
   if (!isUp(observation)) return 'no status'
-  if (metrics !== undefined && !hasExtensions(observation)) return 'etcd does not report them'
+  if (metrics !== undefined && !hasExtensions(observation)) return RUNS_ETCD
   try {
     const call = await callerOf(session, endpoint, { isQuiet: true })
     const { outcome, settings } = await call(SETTINGS, { memberId: member.ID }, timeoutMs)
@@ -33,9 +34,7 @@ async function settingsOf(
   } catch (error) {
     const { status } = ClientError.from(error)
     if (status === errors.PERMISSION_DENIED.grpc) return 'they need the root role'
-    if (status !== STATUS.UNIMPLEMENTED) return reasonOf(error)
-    const { release } = metrics ?? {}
-    return `${release ? `release ${release}` : 'etcd or an older release'} does not report them`
+    return status === STATUS.UNIMPLEMENTED ? RUNS_ETCD : reasonOf(error)
   }
 }
 
