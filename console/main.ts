@@ -23,7 +23,6 @@ import { createChartsView } from './views/charts/charts-view.js'
 import { createClusterView } from './views/cluster/cluster-view.js'
 import { createMaintenanceView } from './views/cluster/maintenance-view.js'
 import { createImportView } from './views/keys/import-view.js'
-import { revisionTimes } from './views/keys/key-location.js'
 import { createKeysView } from './views/keys/keys-view.js'
 import { createSpaceView } from './views/keys/space-view.js'
 import { createWatchView } from './views/keys/watch-view.js'
@@ -60,7 +59,6 @@ const sessions = new Sessions(
   {
     base: apiBaseUrl(),
     onReachable: (isReachable) => reachability.report(isReachable),
-    onRevision: (revision) => revisionTimes.note(Date.now(), Number(revision)),
     visibility: document,
   },
   render,

@@ -3,7 +3,7 @@
  */
 
 import { QUORUM_REMEDY } from '../../src/diagnosis/check-members.js'
-import type { Header, WatchResponse } from './messages.js'
+import type { WatchResponse } from './messages.js'
 import {
   CallFailure,
   CREDENTIALS_HEADER,
@@ -38,8 +38,6 @@ export interface MemberClientOptions {
   /** Resolves when the user has a new token, or `signal` has aborted. Default: calls just fail. */
   readonly signIn?: (() => Promise<void>) | undefined
   readonly onReachable?: (isReachable: boolean) => void
-  /** Receives the revision in each response header. */
-  readonly onRevision?: (revision: string) => void
   /** Explains why a request timed out; undefined = the member does not know. */
   readonly explainDelay?: () => Promise<string | undefined>
   readonly visibility?: Visibility
@@ -103,9 +101,7 @@ export class MemberClient {
   /** Calls a method of the gateway; `path` is what follows `/v3/`. */
   async call<Result>(path: string, body: Json = {}, signal?: AbortSignal): Promise<Result> {
     const response = await this.#authorized(path, body, signal)
-    const result = parseResponse<Result & { readonly header?: Header }>(await textOf(response))
-    if (result.header?.revision !== undefined) this.#options.onRevision?.(result.header.revision)
-    return result
+    return parseResponse<Result>(await textOf(response))
   }
 
   /**

@@ -15,7 +15,6 @@ export const readHistory = (
 
 interface RevisionsResponse {
   readonly marks?: readonly Readonly<{ age_ms?: string; revision?: string }>[]
-  readonly linearizable?: boolean
 }
 
 /**
@@ -36,12 +35,7 @@ export async function readRevisionObservations(
     )
     const receivedMs = Date.now()
     return (response.marks ?? []).map(({ age_ms = '0', revision }) =>
-      observationOf(
-        { ageMs: Number(age_ms), revision: Number(revision) },
-        sentMs,
-        receivedMs,
-        response.linearizable === true,
-      ),
+      observationOf({ ageMs: Number(age_ms), revision: Number(revision) }, sentMs, receivedMs),
     )
   }
   return Promise.all(members.map(({ ID }) => read(ID)))

@@ -5,15 +5,13 @@ export interface RevisionObservation {
   readonly earliestMs: number
   readonly latestMs: number
   readonly revision: number
-  /** Whether the cluster may already have had a later revision. */
-  readonly mayLag?: boolean
 }
 
 /** The observations on either side of a time. */
 export interface PastRevision {
   /** The last observation that was certainly not after the time. */
   readonly before: RevisionObservation
-  /** The first observation that was certainly after the time and up to date; undefined = none. */
+  /** The first observation that was certainly after the time; undefined = none. */
   readonly after: RevisionObservation | undefined
 }
 
@@ -28,7 +26,7 @@ export function revisionAt(
 ): PastRevision | undefined {
   const found = sources.flatMap((observations) => {
     const before = observations.findLast(({ latestMs }) => latestMs <= timeMs)
-    const after = observations.find(({ earliestMs, mayLag }) => !mayLag && earliestMs > timeMs)
+    const after = observations.find(({ earliestMs }) => earliestMs > timeMs)
     return before === undefined ? [] : [{ before, after }]
   })
   const order = (left: PastRevision, right: PastRevision): number =>
@@ -49,12 +47,10 @@ export const observationOf = (
   { ageMs, revision }: Readonly<{ ageMs: number; revision: number }>,
   sentMs: number,
   receivedMs: number,
-  isLinearizable: boolean,
 ): RevisionObservation => ({
   earliestMs: sentMs - ageMs - AGE_ROUNDING_MS,
   latestMs: receivedMs - ageMs,
   revision,
-  mayLag: !isLinearizable,
 })
 
 /** When a revision was written, in Unix milliseconds; undefined = that bound is unknown. */
@@ -80,7 +76,7 @@ export function timeBoundsOf(
       const [before, after] = [observations[cursor.next - 1], observations[cursor.next]]
       if (after !== undefined) latestMs = Math.min(latestMs ?? after.latestMs, after.latestMs)
       // A lagging member saw an older revision too late, so the earliest of these is the safest.
-      if (before !== undefined && !before.mayLag)
+      if (before !== undefined)
         earliestMs = Math.min(earliestMs ?? before.earliestMs, before.earliestMs)
     }
     return { earliestMs, latestMs }

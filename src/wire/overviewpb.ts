@@ -55,7 +55,7 @@ export const RevisionsResponse = define('overviewpb.RevisionsResponse', {
   outcome: enumeration(1, OUTCOMES),
   /** The oldest first. */
   marks: repeated(message(2, () => RevisionMark)),
-  /** False = the member may have lagged behind the cluster at any mark. */
+  /** Always true. Without it, the etcdctl of 2.0.0 takes no mark as an upper bound. */
   linearizable: bool(3),
 })
 

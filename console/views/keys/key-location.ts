@@ -1,18 +1,15 @@
 import { revisionAt } from '../../../src/key-restore/revision-times.js'
 import { writeAddress } from '../../data/address.js'
 import { exactnessText, momentText } from '../../data/keys/past-revision.js'
-import { lastTimeOfDay, RevisionTimes } from '../../data/keys/revision-times.js'
+import { lastTimeOfDay } from '../../data/keys/time-of-day.js'
 import { KeyReader } from '../../member/key-reader.js'
 import { readRevisionObservations } from '../../member/overview-reader.js'
-import { storage } from '../../page/browser-storage.js'
 import type { ViewOptions } from '../../page/view.js'
 import type { KeyLocation } from './key-search.js'
 
 export const SEPARATOR = '/'
 /** `by=none` in the URL: a flat list without folders. */
 export const NO_SEPARATOR = 'none'
-
-export const revisionTimes = new RevisionTimes(storage, location.pathname)
 
 /** A revision derived from a time of day. */
 export interface TimedRevision {
@@ -34,7 +31,7 @@ export async function revisionOfTime(
   const timeMs = lastTimeOfDay(typed, nowMs)
   if (timeMs === undefined) throw new Error('Enter a revision number, or a time such as 14:05.')
   const members = await readRevisionObservations(page.calls, signal)
-  const found = revisionAt(timeMs, members) ?? revisionAt(timeMs, [revisionTimes.observations()])
+  const found = revisionAt(timeMs, members)
   if (found !== undefined) {
     const exactness = exactnessText(found, { timeMs, nowMs })
     return { revision: String(found.before.revision), exactness }

@@ -4,12 +4,12 @@ import { goDuration } from '../../base/format/go-duration.js'
 import { NO_MEMBER, revision } from '../../base/ids.js'
 import type { HistorySize } from '../../core/mvcc/key-index/history-sizes.js'
 import type { MvccStore } from '../../core/mvcc/mvcc-store.js'
+import { RevisionAges } from '../../core/mvcc/revision-ages.js'
 import type { Log } from '../../ports/log.js'
 import { CompactionRequest } from '../../wire/rpc.js'
 import { backendBytesOf } from '../admission/quota.js'
 import type { Member } from '../member.js'
 import { MemoryDemand, type MemoryUsage } from './memory-demand.js'
-import { RevisionAges } from './revision-ages.js'
 
 /** Interval at which `PressureCompactor.check` is called, ms. */
 export const PRESSURE_CHECK_MS = 100
@@ -34,6 +34,8 @@ const ROW_MEMORY_BYTES = 48
  * slot in the key index, and entries in its hash table and its tree.
  */
 const DELETED_KEY_FACTOR = 4
+/** The age of a revision is known to this fraction of the retention. */
+const SAMPLES_PER_RETENTION = 32
 /** Delay after a proposal that has failed, ms. */
 const RETRY_MS = 1000
 
@@ -111,7 +113,8 @@ export class PressureCompactor {
     const { store } = member
     if (this.#tracked?.store !== store) {
       const demand = new MemoryDemand(store.revisionCount)
-      this.#tracked = { store, demand, ages: new RevisionAges(retentionMs) }
+      const intervalMs = retentionMs / SAMPLES_PER_RETENTION
+      this.#tracked = { store, demand, ages: new RevisionAges({ retentionMs, intervalMs }) }
     }
     this.#tracked.ages.record(nowMs, store.currentRevision)
     return this.#tracked

@@ -1,6 +1,7 @@
 import { goDuration } from '../../base/format/go-duration.js'
 import { revision } from '../../base/ids.js'
 import type { AutoCompaction } from '../../config/server-config.js'
+import { RevisionAges } from '../../core/mvcc/revision-ages.js'
 import type { Member } from '../../member/member.js'
 import { setInterval } from '../../platform/timers.js'
 import type { Log } from '../../ports/log.js'
@@ -19,45 +20,43 @@ export class AutoCompactor {
   readonly #rule: Exclude<AutoCompaction, { kind: 'off' }>
   readonly #log: Log
   readonly #timer: NodeJS.Timeout
-  /** Revisions at the last ticks, oldest first. */
-  readonly #samples: number[]
   #lastCompacted = 0
   #nextAtTick = 0
-  #ticks = 0
 
   constructor(member: Member, rule: Exclude<AutoCompaction, { kind: 'off' }>, log: Log) {
     this.#member = member
     this.#rule = rule
     this.#log = log
-    this.#samples = [member.currentRevision]
-    this.#timer = setInterval(() => this.#tick(), this.#tickMs)
+    this.#timer =
+      rule.kind === 'revision'
+        ? this.#compactByRevision(rule.retentionRevisions)
+        : this.#compactByAge(rule.retentionMs)
   }
 
   stop(): void {
     clearInterval(this.#timer)
   }
 
-  get #tickMs(): number {
-    if (this.#rule.kind === 'revision') return REVISION_INTERVAL_MS
-    return Math.ceil(Math.min(this.#rule.retentionMs, HOUR_MS) / SAMPLES_PER_INTERVAL)
+  #compactByRevision(retentionRevisions: number): NodeJS.Timeout {
+    const compact = (): void => this.#compact(this.#member.currentRevision - retentionRevisions)
+    return setInterval(compact, REVISION_INTERVAL_MS)
   }
 
-  #tick(): void {
-    if (this.#rule.kind === 'revision') {
-      this.#compact(this.#member.currentRevision - this.#rule.retentionRevisions, 'revision')
-      return
-    }
-    // The oldest of n + 1 samples is n ticks old.
-    const samplesMax = Math.ceil(this.#rule.retentionMs / this.#tickMs) + 1
-    this.#samples.push(this.#member.currentRevision)
-    if (this.#samples.length > samplesMax) this.#samples.shift()
-    this.#ticks++
-    if (this.#samples.length < samplesMax || this.#ticks < this.#nextAtTick) return
-    this.#nextAtTick = this.#ticks + SAMPLES_PER_INTERVAL
-    this.#compact(this.#samples[0] ?? 0, 'periodic')
+  #compactByAge(retentionMs: number): NodeJS.Timeout {
+    const intervalMs = Math.ceil(Math.min(retentionMs, HOUR_MS) / SAMPLES_PER_INTERVAL)
+    const ages = new RevisionAges({ retentionMs, intervalMs })
+    ages.record(0, this.#member.currentRevision)
+    let ticks = 0
+    return setInterval(() => {
+      ticks++
+      ages.record(ticks * intervalMs, this.#member.currentRevision)
+      if (ages.expired === 0 || ticks < this.#nextAtTick) return
+      this.#nextAtTick = ticks + SAMPLES_PER_INTERVAL
+      this.#compact(ages.expired)
+    }, intervalMs)
   }
 
-  #compact(at: number, mode: 'periodic' | 'revision'): void {
+  #compact(at: number): void {
     if (!this.#member.isLeader || at <= 0 || at === this.#lastCompacted) return
     const rule = this.#rule
     const fields = {
@@ -67,16 +66,16 @@ export class AutoCompactor {
         : { 'compact-period': goDuration(rule.retentionMs) }),
     }
     const startedMs = performance.now()
-    this.#log.info(`starting auto ${mode} compaction`, fields)
+    this.#log.info(`starting auto ${rule.kind} compaction`, fields)
     const encoded = CompactionRequest.encode({ revision: revision(at) })
     this.#member.propose('compaction', encoded, (outcome) => {
       if (outcome.kind === 'applied' || outcome.code === 'COMPACTED') {
         this.#lastCompacted = at
         const took = goDuration(performance.now() - startedMs)
-        this.#log.info(`completed auto ${mode} compaction`, { ...fields, took })
+        this.#log.info(`completed auto ${rule.kind} compaction`, { ...fields, took })
       } else {
         this.#nextAtTick = 0
-        this.#log.warn(`failed auto ${mode} compaction`, { ...fields, error: outcome.code })
+        this.#log.warn(`failed auto ${rule.kind} compaction`, { ...fields, error: outcome.code })
       }
     })
   }

@@ -1,18 +1,16 @@
 import { invariant } from '../../../base/invariant.js'
+import { RevisionAges } from '../../../core/mvcc/revision-ages.js'
 import type { RevisionMark } from '../../../wire/overviewpb.js'
 
 const SECOND_MS = 1000
 const MINUTE_MS = 60_000
 /** One day, plus the partial minutes at both ends. */
-const MINUTES_MAX = 24 * 60 + 2
-/** 15 minutes, with a sample every 10 s. */
-const RECENT_MAX = 90
+const MINUTES_RETENTION_MS = (24 * 60 + 2) * MINUTE_MS
+const RECENT_RETENTION_MS = 15 * MINUTE_MS
 /** Rounding and network delay can make a mark this close to a minute's end appear after it. */
 const MINUTE_MARGIN_MS = 2000
 /** If the wall clock gains more than this on the monotonic clock, the machine may have slept. */
 const CLOCK_GAIN_MS_MAX = 5000
-const GAP_SECONDS_MAX = 0xffff
-const GROWTH_MAX = 0xffff_ffff
 
 /** A member's two clocks and its current revision. */
 export interface RevisionSample {
@@ -21,64 +19,18 @@ export interface RevisionSample {
   readonly revision: number
 }
 
-interface Mark {
-  /** Monotonic seconds, rounded up: a revision never seems older than it is. */
-  readonly second: number
-  readonly revision: number
-}
-
-/** A ring of the latest marks, delta-encoded in six bytes each. */
-class MarkRing {
-  readonly #gapsSeconds: Uint16Array
-  readonly #growths: Uint32Array
-  #at = 0
-  #count = 0
-  #newest: Mark = { second: 0, revision: 0 }
-
-  constructor(marksMax: number) {
-    this.#gapsSeconds = new Uint16Array(marksMax)
-    this.#growths = new Uint32Array(marksMax)
-  }
-
-  /** Overwrites the oldest mark. Clears the ring if the delta to the previous mark does not fit. */
-  add(mark: Mark): void {
-    const gapSeconds = mark.second - this.#newest.second
-    const growth = mark.revision - this.#newest.revision
-    if (gapSeconds > GAP_SECONDS_MAX || growth < 0 || growth > GROWTH_MAX) this.#count = 0
-    this.#at = (this.#at + 1) % this.#growths.length
-    this.#gapsSeconds[this.#at] = gapSeconds
-    this.#growths[this.#at] = growth
-    this.#count = Math.min(this.#count + 1, this.#growths.length)
-    this.#newest = mark
-  }
-
-  clear(): void {
-    this.#count = 0
-  }
-
-  /** The oldest first. */
-  marks(): Mark[] {
-    const marks: Mark[] = []
-    const { length } = this.#growths
-    let { second, revision } = this.#newest
-    for (let back = 0; back < this.#count; back++) {
-      marks.push({ second, revision })
-      const at = (this.#at - back + length) % length
-      second -= this.#gapsSeconds[at] ?? 0
-      revision -= this.#growths[at] ?? 0
-    }
-    return marks.reverse()
-  }
-}
+const createRecords = () => ({
+  recent: new RevisionAges({ retentionMs: RECENT_RETENTION_MS, intervalMs: SECOND_MS }),
+  minutes: new RevisionAges({ retentionMs: MINUTES_RETENTION_MS, intervalMs: SECOND_MS }),
+})
 
 /**
- * A member's revisions over the last day, in 9 KB. It keeps every sample of the last 15 minutes,
- * and before that the last sample of each minute, because users ask for whole minutes. Ages use the
- * monotonic clock, so a wrong or adjusted wall clock does not affect them.
+ * A member's revisions over the last day. It keeps every sample of the last 15 minutes, and before
+ * that the last sample of each minute, because users ask for whole minutes. Ages use the monotonic
+ * clock, so a wrong or adjusted wall clock does not affect them.
  */
 export class RevisionHistory {
-  readonly #recent = new MarkRing(RECENT_MAX)
-  readonly #minutes = new MarkRing(MINUTES_MAX)
+  #records = createRecords()
   #last: RevisionSample | undefined
 
   add(sample: RevisionSample): void {
@@ -86,22 +38,21 @@ export class RevisionHistory {
     this.#last = sample
     if (last !== undefined) {
       invariant(sample.monotonicMs >= last.monotonicMs, 'time never decreases')
-      if (isDiscontinuity(last, sample)) {
-        this.#recent.clear()
-        this.#minutes.clear()
-      } else if (minuteOf(sample) !== minuteOf(last)) this.#minutes.add(markOf(last))
+      if (isDiscontinuity(last, sample)) this.#records = createRecords()
+      else if (minuteOf(sample) !== minuteOf(last))
+        this.#records.minutes.record(markMsOf(last), last.revision)
     }
-    this.#recent.add(markOf(sample))
+    this.#records.recent.record(markMsOf(sample), sample.revision)
   }
 
   /** The oldest first. An age is up to a second too small, and never too large. */
   marks(now: RevisionSample): RevisionMark[] {
     if (this.#last === undefined || isDiscontinuity(this.#last, now)) return []
-    const recent = this.#recent.marks()
-    const firstSecond = recent[0]?.second ?? 0
-    const older = this.#minutes.marks().filter(({ second }) => second < firstSecond)
-    return [...older, ...recent].map(({ second, revision }) => ({
-      ageMs: Math.max(0, Math.floor(now.monotonicMs - second * SECOND_MS)),
+    const { recent, minutes } = this.#records
+    const firstMs = recent.retained[0]?.atMs ?? 0
+    const older = minutes.retained.filter(({ atMs }) => atMs < firstMs)
+    return [...older, ...recent.retained].map(({ atMs, revision }) => ({
+      ageMs: Math.max(0, Math.floor(now.monotonicMs - atMs)),
       revision,
     }))
   }
@@ -118,11 +69,11 @@ export function sampleRevision(
   done: (sample: RevisionSample) => void,
   isRepeated = false,
 ): void {
-  const { second } = markOf(now())
+  const markMs = markMsOf(now())
   linearize((failure) => {
     if (failure !== undefined) return
     const sample = now()
-    if (markOf(sample).second === second) done(sample)
+    if (markMsOf(sample) === markMs) done(sample)
     else if (!isRepeated) sampleRevision(linearize, now, done, true)
   })
 }
@@ -130,10 +81,9 @@ export function sampleRevision(
 const minuteOf = ({ wallMs }: RevisionSample): number =>
   Math.floor((wallMs + MINUTE_MARGIN_MS) / MINUTE_MS)
 
-const markOf = ({ monotonicMs, revision }: RevisionSample): Mark => ({
-  second: Math.ceil(monotonicMs / SECOND_MS),
-  revision,
-})
+/** Rounded up to a second: a revision never seems older than it is. */
+const markMsOf = ({ monotonicMs }: RevisionSample): number =>
+  Math.ceil(monotonicMs / SECOND_MS) * SECOND_MS
 
 /** Whether older marks are now invalid. The monotonic clock stops while the machine sleeps. */
 function isDiscontinuity(before: RevisionSample, after: RevisionSample): boolean {

@@ -69,16 +69,13 @@ test('drops its marks after a suspend, or when the revision decreases', () => {
   }
 })
 
-test('gives no wrong mark after a time or revision gap that is too large to store', () => {
-  const late = { ...sampleAt(DAY), revision: FIRST_REVISION }
-  const grown = { ...sampleAt(10_000), revision: FIRST_REVISION + 2 ** 32 }
-  for (const next of [late, grown]) {
-    const history = sampled({ fromMs: 0, toMs: 0 })
-    history.add(next)
-    const first = { ageMs: next.monotonicMs, revision: FIRST_REVISION }
-    const last = { ageMs: 0, revision: next.revision }
-    expect([[last], [first, last]]).toContainEqual(history.marks(next))
-  }
+test('keeps the last mark before hours without a sample', () => {
+  const history = sampled({ fromMs: 0, toMs: 10_000 })
+  history.add(sampleAt(DAY))
+  expect(history.marks(sampleAt(DAY))).toEqual([
+    { ageMs: DAY - 10_000, revision: FIRST_REVISION + 10_000 },
+    { ageMs: 0, revision: FIRST_REVISION + DAY },
+  ])
 })
 
 test('a sample needs a linearizable read within the second of its mark', () => {

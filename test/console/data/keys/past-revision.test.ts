@@ -44,12 +44,6 @@ test('a member that lags neither chooses the revision nor makes it seem exact', 
   expect(said(lagging, [seen(-5, 5), seen(5, 7)])).toMatch(/2 more revisions/)
 })
 
-test('a sample that may lag is no upper bound', () => {
-  const stalled = [seen(-9, 5), { ...seen(9, 5), mayLag: true }]
-  expect(revisionAt(timeMs, [stalled])?.after).toBeUndefined()
-  expect(revisionAt(timeMs, [[...stalled, seen(19, 8)]])?.after).toEqual(seen(19, 8))
-})
-
 test('a slow response does not make a revision seem older than it is', async () => {
   const clock = vi.spyOn(Date, 'now').mockReturnValue(100_000)
   const call = async (path: string, { member_id }: Readonly<{ member_id?: string }>) => {
@@ -61,7 +55,7 @@ test('a slow response does not make a revision seem older than it is', async () 
   try {
     const calls = { call } as unknown as MemberClient
     expect(await readRevisionObservations(calls, new AbortController().signal)).toEqual([
-      [{ earliestMs: 79_000, latestMs: 83_000, revision: 4, mayLag: true }],
+      [{ earliestMs: 79_000, latestMs: 83_000, revision: 4 }],
       [],
     ])
   } finally {

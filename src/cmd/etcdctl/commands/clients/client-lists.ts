@@ -93,8 +93,7 @@ export class ClientLister {
         if (response.outcome === 'ANSWERED') return response
         failure = `another member responds at ${url}`
       } catch (error) {
-        if (ClientError.from(error).status === STATUS.UNIMPLEMENTED)
-          return RUNS_ETCD
+        if (ClientError.from(error).status === STATUS.UNIMPLEMENTED) return RUNS_ETCD
         failure = `no response from ${url} (${reasonOf(error)})`
       }
     }

@@ -28,9 +28,9 @@ export async function readObservations(session: Session): Promise<Observations |
   const read = async (memberId: MemberId): Promise<RevisionObservation[] | undefined> => {
     const sentMs = Date.now()
     try {
-      const { marks, linearizable } = await client.call(REVISIONS, { memberId }, options)
+      const { marks } = await client.call(REVISIONS, { memberId }, options)
       const receivedMs = Date.now()
-      return marks.map((mark) => observationOf(mark, sentMs, receivedMs, linearizable))
+      return marks.map((mark) => observationOf(mark, sentMs, receivedMs))
     } catch (error) {
       return ClientError.from(error).status === STATUS.UNIMPLEMENTED ? undefined : []
     }
