@@ -154,6 +154,18 @@ test('a compaction stops a restore from the history, but not one from another so
   expect(store.all()).toEqual({ ...before, 'a/1999': 'theirs' })
 })
 
+test('a write after the plan is kept even if a compaction has removed the base revision', async () => {
+  const { store, before, plan } = afterDeletion(2)
+  const backup = new FakeStore()
+  for (const [key, value] of Object.entries(before)) backup.set(key, value)
+  const fromBackup = await plan({ ...EXACT, source: historyAt(backup, backup.revision) })
+  const theirs = { 'a/1000': 'theirs', 'a/new': 'theirs' }
+  for (const [key, value] of Object.entries(theirs)) store.set(key, value)
+  store.compactedRevision = store.revision
+  expect(countsOf(await runRestore(fromBackup))).toEqual({ recreated: 1, conflict: 2 })
+  expect(store.all()).toEqual({ ...before, ...theirs })
+})
+
 const rateLimit = (rate: number): string =>
   `etcdserver: tenant a has reached its limit of ${rate} writes per second`
 
