@@ -4,12 +4,12 @@ import { execFileSync, spawnSync } from 'node:child_process'
 import * as fs from 'node:fs'
 import { join, resolve } from 'node:path'
 import { describe, expect, onTestFinished, test } from 'vitest'
-import { RELEASES } from '../../tools/check/releases.mjs'
+import { LAST_RELEASE } from '../../tools/check/releases.mjs'
 
 const root = resolve(import.meta.dirname, '../..')
 const { VERSION_PLACES } = await import(join(root, 'tools/release/version-places.mjs'))
 const places: Map<string, RegExp> = VERSION_PLACES
-const newest = RELEASES.at(-1)?.version
+const newest = LAST_RELEASE.version
 const COPIED = [
   ...places.keys(),
   'CHANGELOG.md',
@@ -68,7 +68,7 @@ describe.runIf(process.platform === 'linux')('a release', () => {
     expect(examples.filter((path) => textOf(path).includes(`etcd-server:${before}`))).toEqual([])
   })
 
-  test.each(['v99.0.0', '99.0', newest ?? ''])('cannot have the version %s', (version) => {
+  test.each(['v99.0.0', '99.0', newest])('cannot have the version %s', (version) => {
     const { node, git } = prepare()
     expect(node('tools/release/set-version.mjs', version).status).toBe(1)
     expect(git('status', '--porcelain')).toBe('')
@@ -83,13 +83,14 @@ describe.runIf(process.platform === 'linux')('a release', () => {
     expect(read('docs/operate/upgrade.md')).toContain(`| 99.0.0 | \`${release}\` |\n| ${newest}`)
     expect(read('test/golden/stored-data/release-99.0.0-killed.gz')).toBe('')
     expect(read('CHANGELOG.md')).toContain('## Unreleased\n\n## 99.0.0\n')
-    expect(read(`test/golden/surface-${newest}.diff`)).toContain('< a new line')
+    expect(read('test/golden/surface-99.0.0.txt')).toContain('a new line')
+    expect(() => read(`test/golden/surface-${newest}.txt`)).toThrow('ENOENT')
     const { status, stdout } = node(
       'tools/check/surface-lost.mjs',
       'test/golden/surface-99.0.0.txt',
     )
     expect(status).toBe(0)
-    expect(stdout).toContain(`of ${newest} are lost\n0 lines of the surface of 99.0.0 are lost`)
+    expect(stdout).toBe('0 lines of the surface of 99.0.0 are lost\n')
     commit()
     expect(node('tools/release/pin.mjs').stderr).toContain('99.0.0 is already pinned')
   })

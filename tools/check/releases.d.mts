@@ -1,14 +1,16 @@
 export interface Release {
   readonly version: string
   readonly commit: string
-  /** Path of the release's recorded public surface, or of its diff. */
-  readonly surface: string
-  /** Path of the list of intended differences from that surface. */
-  readonly changes: string
 }
 
-/** The releases that the working tree must stay compatible with, oldest first. */
+/** The releases that can share a cluster with the working tree, oldest first. */
 export const RELEASES: readonly Release[]
 
-/** The recorded surface of one of `RELEASES`, as `tools/check/surface.sh` printed it. */
-export function readSurface(release: Release): string
+/** The newest of `RELEASES`. */
+export const LAST_RELEASE: Release
+
+/**
+ * The paths of a release's public surface, as `tools/check/surface.sh` printed it, and of the list of
+ * intended differences from it. Only the last release has these files.
+ */
+export function surfaceFiles(version: string): Readonly<{ surface: string; changes: string }>

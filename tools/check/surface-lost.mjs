@@ -1,7 +1,7 @@
 /**
  * Lists what a release offered and the current program does not. Exits with 1 if anything is lost.
  *
- * Usage: node tools/check/surface-lost.mjs NOW                    compares with every surface in test/suites/release/releases.txt
+ * Usage: node tools/check/surface-lost.mjs NOW                    compares with the surface of the last release
  *        node tools/check/surface-lost.mjs RELEASED NOW CHANGES   compares with one recorded surface
  *
  * RELEASED and NOW are outputs of tools/check/surface.sh. CHANGES lists intended differences as `SECTION | LINE | REASON`, where
@@ -9,7 +9,7 @@
  */
 import { readFileSync } from 'node:fs'
 import { parseCommandLine } from '../lib/command-line.mjs'
-import { RELEASES, readSurface } from './releases.mjs'
+import { LAST_RELEASE, surfaceFiles } from './releases.mjs'
 
 /** The differences that are allowed from every release. */
 const ALWAYS_ALLOWED = new URL('../../test/golden/surface-changes.txt', import.meta.url)
@@ -40,10 +40,10 @@ function rulesIn(file) {
 }
 
 function compare({ name, released, now, changes }) {
-  const allowed = [ALWAYS_ALLOWED, ...changes].flatMap(rulesIn)
+  const allowed = [ALWAYS_ALLOWED, changes].flatMap(rulesIn)
   const offered = sections(readFileSync(now, 'utf8'))
   let count = 0
-  for (const [title, lines] of sections(released)) {
+  for (const [title, lines] of sections(readFileSync(released, 'utf8'))) {
     const rules = allowed.filter(({ section }) => section.test(title))
     const left = offered.get(title) ?? new Set()
     const lost = [...lines].filter(
@@ -63,16 +63,12 @@ const { files: args } = parseCommandLine({
   positionals: { files: { type: 'string', describe: 'NOW, or RELEASED NOW CHANGES' } },
 })
 if (args.length === 1) {
-  for (const [index, release] of RELEASES.entries()) {
-    // A change since a later release is also a change since this one.
-    const changes = RELEASES.slice(index).map((later) => later.changes)
-    const released = readSurface(release)
-    compare({ name: `the surface of ${release.version}`, released, now: args[0], changes })
-  }
+  const { surface, changes } = surfaceFiles(LAST_RELEASE.version)
+  const name = `the surface of ${LAST_RELEASE.version}`
+  compare({ name, released: surface, now: args[0], changes })
 } else if (args.length === 3) {
-  const [file, now, changes] = args
-  const released = readFileSync(file, 'utf8')
-  compare({ name: 'the released surface', released, now, changes: [changes] })
+  const [released, now, changes] = args
+  compare({ name: 'the released surface', released, now, changes })
 } else {
   process.stderr.write('usage: node tools/check/surface-lost.mjs NOW | RELEASED NOW CHANGES\n')
   process.exitCode = 2

@@ -1,6 +1,6 @@
 /** `npm run set-version -- VERSION`: sets the version everywhere, and dates its section of the changelog. */
 import { readFileSync, writeFileSync } from 'node:fs'
-import { RELEASES } from '../check/releases.mjs'
+import { LAST_RELEASE } from '../check/releases.mjs'
 import { parseCommandLine } from '../lib/command-line.mjs'
 import { fail } from './fail.mjs'
 import { isVersion, VERSION_PLACES } from './version-places.mjs'
@@ -14,7 +14,7 @@ const { release } = parseCommandLine({
   positionals: { release: { type: 'string', describe: 'the new version, such as 1.2.0' } },
 })
 if (!isVersion(release)) fail(`"${release}" is not a version; use three numbers, such as 1.2.0`)
-const newest = RELEASES.at(-1).version
+const newest = LAST_RELEASE.version
 if (release.localeCompare(newest, 'en', { numeric: true }) <= 0)
   fail(`${newest} is already released; choose a later version`)
 

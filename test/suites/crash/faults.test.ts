@@ -3,6 +3,7 @@
 // the history of each round is checked against a model. docs/internals/testing.md describes the variables.
 
 import { expect, test } from 'vitest'
+import { LAST_RELEASE } from '../../../tools/check/releases.mjs'
 import { testSeed } from '../../support/test-seed.mjs'
 import { describeWith, type Requirement } from '../interop/support/requirements.js'
 import type { ArenaOptions } from './arena.js'
@@ -106,8 +107,8 @@ const CLUSTERS: Readonly<Record<string, Scenario>> = {
     play: playKills,
   },
   versions: {
-    title: 'this version, 1.0.0 and etcd, with snapshots in every direction',
-    programs: ['ours', 'released-1.0.0', 'etcd-3.7'],
+    title: 'this version, the last release and etcd, with snapshots in every direction',
+    programs: ['ours', `released-${LAST_RELEASE.version}`, 'etcd-3.7'],
     flags: [...FLAGS, ...SNAPSHOT_FLAGS],
     play: playMixedVersions,
   },

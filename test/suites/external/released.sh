@@ -2,17 +2,17 @@
 # Builds each release in test/suites/release/releases.txt for the upgrade and rollback tests, as etcd-released-VERSION,
 # etcdctl-released-VERSION and etcdutl-released-VERSION in DIRECTORY.
 # The first build of a release takes about a minute. The clone must have the commits of the releases.
-# With --recent, it builds only the releases that CI tests: the two newest.
-# Usage: test/suites/external/released.sh DIRECTORY [--recent]
+# With --last, it builds only the last release, which CI tests.
+# Usage: test/suites/external/released.sh DIRECTORY [--last]
 set -euo pipefail
-mkdir -p "${1:?usage: test/suites/external/released.sh DIRECTORY [--recent]}"
+mkdir -p "${1:?usage: test/suites/external/released.sh DIRECTORY [--last]}"
 DIRECTORY=$(cd "$1" && pwd)
 cd "$(dirname "$0")/../../.."
 mapfile -t releases < <(grep '^[0-9]' test/suites/release/releases.txt)
-if [ "${2:-}" = --recent ]; then releases=("${releases[@]: -2}"); fi
+if [ "${2:-}" = --last ]; then releases=("${releases[-1]}"); fi
 
 for release in "${releases[@]}"; do
-  read -r version commit _ <<<"$release"
+  read -r version commit <<<"$release"
   program="$DIRECTORY/etcd-released-$version"
   source="$DIRECTORY/released-$commit"
   if [ -x "$program" ] && [ -x "$DIRECTORY/etcdutl-released-$version" ] && grep -q "$commit" "$program"; then continue; fi

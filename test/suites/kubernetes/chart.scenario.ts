@@ -5,19 +5,14 @@ import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
+import { LAST_RELEASE } from '../../../tools/check/releases.mjs'
 import { OpensslAuthority } from '../interop/support/openssl-authority.js'
 import { installOperatorSchemas } from './chart/operator-schemas.js'
 import { CHART, certificate, createNamespace, putSecret, Release, TAG } from './chart/release.js'
 import { S3_CREDENTIALS, S3_VALUES as s3, startS3 } from './chart/s3.js'
 import { addVolumes, kubectl, startCluster, stopCluster } from './support/cluster.js'
 import { ROOT, run } from './support/command.js'
-import {
-  buildImage,
-  buildRevisionImage,
-  type Image,
-  REVISION_1_0_0,
-  VERSION,
-} from './support/images.js'
+import { buildImage, buildReleasedImage, type Image, VERSION } from './support/images.js'
 import { Writer } from './support/writer.js'
 
 const CLIENTS = 'clients'
@@ -30,7 +25,7 @@ let ca: OpensslAuthority
 
 beforeAll(async () => {
   image = await buildImage(TAG)
-  await startCluster({ images: [image, await buildRevisionImage(REVISION_1_0_0, '1.0.0')] })
+  await startCluster({ images: [image, await buildReleasedImage()] })
   await addVolumes(1, 30)
   await createNamespace(CLIENTS)
   ca = new OpensslAuthority(join(directory, 'ca'))
@@ -160,10 +155,10 @@ describe('a release with TLS, authentication and backups', () => {
   })
 })
 
-/** Applies an example manifest of release 1.0.0. */
+/** Applies an example manifest of the last release. */
 async function applyReleased(release: Release, file: string): Promise<void> {
   await createNamespace(release.namespace)
-  const manifest = await run('git', ['show', `${REVISION_1_0_0}:examples/${file}`])
+  const manifest = await run('git', ['show', `${LAST_RELEASE.commit}:examples/${file}`])
   await release.kubectl(['apply', '--filename=-'], manifest.replace('cpu: 200m', 'cpu: 10m'))
   await release.kubectl(['rollout', 'status', 'statefulset/etcd', '--timeout=10m'])
 }
@@ -171,7 +166,7 @@ async function applyReleased(release: Release, file: string): Promise<void> {
 const ADOPT = ['--take-ownership', '--force-conflicts']
 const ORPHAN = ['delete', 'statefulset/etcd', '--cascade=orphan']
 
-describe('the TLS manifest of 1.0.0', () => {
+describe('the TLS manifest of the last release', () => {
   const release = new Release('adopted')
   let writer: Writer
 
@@ -249,7 +244,7 @@ describe('the TLS manifest of 1.0.0', () => {
   })
 })
 
-describe('the plain manifest of 1.0.0', () => {
+describe('the plain manifest of the last release', () => {
   const release = new Release('plain')
   let writer: Writer
 

@@ -6,7 +6,7 @@ import { join } from 'node:path'
 import { generateX25519Identity, identityToRecipient } from 'age-encryption'
 import { expect, test } from 'vitest'
 import { groupBackupFiles } from '../../../src/backup/file-names.js'
-import { RELEASES } from '../../../tools/check/releases.mjs'
+import { LAST_RELEASE } from '../../../tools/check/releases.mjs'
 import { sampled } from '../../support/sampled.js'
 import { mustEtcdctl } from '../interop/support/etcdctl.js'
 import { freePlace, loneMembers, serves } from '../interop/support/lone-members.js'
@@ -14,7 +14,7 @@ import { describeWith } from '../interop/support/requirements.js'
 import { until } from '../interop/support/until.js'
 import { etcdutl } from './support/versions.js'
 
-const released = `released-${RELEASES.at(-1)?.version}` as const
+const released = `released-${LAST_RELEASE.version}` as const
 
 describeWith(['daemon', 'etcdctl', `etcd-${released}`], `the backups of ${released}`, () => {
   const { directory, start } = loneMembers('released-backups')

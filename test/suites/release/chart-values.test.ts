@@ -4,7 +4,7 @@ import { execFileSync } from 'node:child_process'
 import { readFileSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import { expect, test } from 'vitest'
-import { RELEASES } from '../../../tools/check/releases.mjs'
+import { LAST_RELEASE } from '../../../tools/check/releases.mjs'
 
 const root = resolve(import.meta.dirname, '../../..')
 const SCHEMA = 'examples/helm/etcd-server/values.schema.json'
@@ -29,7 +29,7 @@ function valuesOf(text: string): readonly string[] {
 }
 
 test('the chart keeps the values of the last release', () => {
-  const args = ['show', `${RELEASES.at(-1)?.commit}:${SCHEMA}`]
+  const args = ['show', `${LAST_RELEASE.commit}:${SCHEMA}`]
   const released = valuesOf(execFileSync('git', args, { cwd: root, encoding: 'utf8' }))
   const current = new Set(valuesOf(readFileSync(join(root, SCHEMA), 'utf8')))
   expect(released).toContain('backup.s3.bucket')

@@ -20,8 +20,8 @@ import {
 
 const versions = RELEASES.map(({ version }) => version)
 
-// CI builds only the two newest releases.
-for (const version of [...sampled(versions.slice(0, -2), 0), ...versions.slice(-2)]) {
+// CI builds only the last release.
+for (const version of [...sampled(versions.slice(0, -1), 0), ...versions.slice(-1)]) {
   const released = `released-${version}` as const
 
   describeWith(['daemon', 'etcdctl', `etcd-${released}`], `a data directory of ${version}`, () => {

@@ -4,7 +4,7 @@ import { Client, credentials } from '@grpc/grpc-js'
 import { Etcd3 } from 'etcd3'
 import { expect, onTestFinished, test } from 'vitest'
 import * as rpc from '../../../src/wire/rpc.js'
-import { RELEASES } from '../../../tools/check/releases.mjs'
+import { LAST_RELEASE } from '../../../tools/check/releases.mjs'
 import { OddEncoder } from '../../support/odd-input/odd-encoding.js'
 import { proposedRequests } from '../../support/odd-input/proposed-requests.js'
 import { testSeed } from '../../support/test-seed.mjs'
@@ -66,7 +66,7 @@ async function stateOf(member: MemberProcess) {
   return { revision: header?.revision, kvs, users, roles, permissions, authRevision, leaseIds }
 }
 
-const released = `released-${RELEASES.at(-1)?.version}` as const
+const released = `released-${LAST_RELEASE.version}` as const
 
 describeWith(['daemon', 'etcdctl', ...PEERS, `etcd-${released}`], 'a mixed cluster', () => {
   test('applies unusual encodings as etcd 3.7 does, on every member', async () => {

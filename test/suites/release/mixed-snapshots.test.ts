@@ -1,8 +1,8 @@
-// Goal: in a cluster with the last releases and etcd, the working tree sends snapshots to each of them and receives theirs,
+// Goal: in a cluster with the last release and etcd, the working tree sends snapshots to each of them and receives theirs,
 // with equal HashKV. Method: the receiver is down while the others write, delete and compact more than their Raft log keeps.
 import { afterEach, expect, test } from 'vitest'
 import { SimpleClient } from '../../../src/client/index.js'
-import { RELEASES } from '../../../tools/check/releases.mjs'
+import { LAST_RELEASE } from '../../../tools/check/releases.mjs'
 import { Cluster } from '../interop/support/cluster.js'
 import { logsOnFailure } from '../interop/support/logs-on-failure.js'
 import type { MemberProcess } from '../interop/support/member-process.js'
@@ -14,8 +14,7 @@ const WRITES = 130
 /** Small, so that a snapshot has sealed segments. */
 const environment = { ETCD_TEST_SEGMENT_BYTES: '65536' }
 
-const released = RELEASES.slice(-2).map(({ version }) => `released-${version}` as const)
-const needs = released.map((kind) => `etcd-${kind}` as const)
+const released = `released-${LAST_RELEASE.version}` as const
 
 const snapshotCount = (member: MemberProcess): number =>
   member.log(Number.MAX_SAFE_INTEGER).split('"applied snapshot"').length - 1
@@ -41,7 +40,7 @@ async function sendSnapshot(cluster: Cluster, from: MemberProcess, to: MemberPro
   await expect.poll(() => snapshotCount(to)).toBeGreaterThan(count)
 }
 
-describeWith(['daemon', 'etcdctl', 'etcd-3.7', ...needs], 'a mixed cluster', () => {
+describeWith(['daemon', 'etcdctl', 'etcd-3.7', `etcd-${released}`], 'a mixed cluster', () => {
   let cluster: Cluster | undefined
   afterEach(() => cluster?.destroy())
   logsOnFailure(() => cluster)
@@ -49,7 +48,7 @@ describeWith(['daemon', 'etcdctl', 'etcd-3.7', ...needs], 'a mixed cluster', () 
   test('exchanges snapshots in every direction', async () => {
     cluster = await Cluster.start({
       name: 'mixed-snapshots',
-      kinds: ['ours', ...released, 'etcd-3.7'],
+      kinds: ['ours', released, 'etcd-3.7'],
       flags: FLAGS,
       adapt: async (planned) => ({ ...planned, environment }),
     })

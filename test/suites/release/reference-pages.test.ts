@@ -5,7 +5,7 @@ import { execFileSync } from 'node:child_process'
 import { readFileSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import { expect, test } from 'vitest'
-import { RELEASES } from '../../../tools/check/releases.mjs'
+import { LAST_RELEASE } from '../../../tools/check/releases.mjs'
 
 const root = resolve(import.meta.dirname, '../../..')
 
@@ -42,7 +42,7 @@ test.each([
   ...Object.entries(NAMES),
   ['docs/reference/client-api.md', METHODS_AND_OPTIONS] as const,
 ])('%s keeps the names of the last release (%#)', (path, pattern) => {
-  const args = ['show', `${RELEASES.at(-1)?.commit}:${path}`]
+  const args = ['show', `${LAST_RELEASE.commit}:${path}`]
   const released = namesIn(execFileSync('git', args, { cwd: root, encoding: 'utf8' }), pattern)
   const current = new Set(namesIn(readFileSync(join(root, path), 'utf8'), pattern))
   expect(released.length).toBeGreaterThan(15)

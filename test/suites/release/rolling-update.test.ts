@@ -46,12 +46,12 @@ async function replaceAll(
 }
 
 const versions = RELEASES.map(({ version }) => version)
-const older = versions.slice(0, -2)
-/** All but the two newest releases, in threes. */
+const older = versions.slice(0, -1)
+/** All but the last release, in threes. */
 const groups = older.flatMap((_, at) => (at % 3 === 0 ? [older.slice(at, at + 3)] : []))
 
-// A sample has only the two newest releases.
-for (const group of [...sampled(groups, 0), versions.slice(-2)]) {
+// A sample has only the last release.
+for (const group of [...sampled(groups, 0), versions.slice(-1)]) {
   const kinds = [0, 1, 2].map((at) => `released-${group[at % group.length]}` as const)
   const needs = kinds.map((kind) => `etcd-${kind}` as const)
 

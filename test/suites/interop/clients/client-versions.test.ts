@@ -1,8 +1,9 @@
-// Goal: no client library fares worse here than on etcd 3.7 or on release 1.0.0. Method: each library makes each call in three
+// Goal: no client library fares worse here than on etcd 3.7 or on the last release. Method: each library makes each call in three
 // situations. The table lists the calls that fail, and a long run checks that they fail on both other servers too.
 import { join } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
 import { connect } from '../../../../src/client/index.js'
+import { LAST_RELEASE } from '../../../../tools/check/releases.mjs'
 import {
   CALLS,
   etcd3Library,
@@ -164,7 +165,8 @@ async function play(kind: MemberKind, situation: Situation): Promise<Record<stri
 }
 
 const GO = ['clientv3-calls-3.5', 'clientv3-calls-3.6', 'clientv3-calls-3.7'] as const
-const OTHERS = IS_LONG ? (['etcd-3.7', 'etcd-released-1.0.0'] as const) : []
+const RELEASED = `released-${LAST_RELEASE.version}` as const
+const OTHERS = IS_LONG ? (['etcd-3.7', `etcd-${RELEASED}`] as const) : []
 
 describeWith(['daemon', 'etcdctl', ...GO, ...OTHERS], 'client libraries', () => {
   test.each(SITUATIONS)('$name', { timeout: 300_000 }, async (situation) => {
@@ -172,7 +174,7 @@ describeWith(['daemon', 'etcdctl', ...GO, ...OTHERS], 'client libraries', () => 
     expect({ ...situation.failures, ...failures }).toEqual(situation.failures)
   })
 
-  for (const kind of onlyLong<MemberKind>('etcd-3.7', 'released-1.0.0'))
+  for (const kind of onlyLong<MemberKind>('etcd-3.7', RELEASED))
     test.each(SITUATIONS)(`$name: ${kind} is no better`, {
       timeout: 300_000,
     }, async (situation) => {

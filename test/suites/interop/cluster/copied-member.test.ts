@@ -4,6 +4,7 @@
 import { cpSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterEach, expect, onTestFinished, test } from 'vitest'
+import { LAST_RELEASE } from '../../../../tools/check/releases.mjs'
 import { sampled } from '../../../support/sampled.js'
 import { Cluster } from '../support/cluster.js'
 import { logsOnFailure } from '../support/logs-on-failure.js'
@@ -49,7 +50,7 @@ describeWith(['daemon', 'etcd', 'etcdctl', 'etcd-3.5', 'etcd-3.6', 'etcd-3.7'], 
 
   test.each<MemberKind>([
     ...sampled(['ours', 'etcd', 'etcd-3.7']),
-    ...onlyLong<MemberKind>('released-1.0.0', 'etcd-3.5', 'etcd-3.6'),
+    ...onlyLong<MemberKind>(`released-${LAST_RELEASE.version}`, 'etcd-3.5', 'etcd-3.6'),
   ])('leaves a cluster with %s alone', { timeout: 400_000 }, async (kind) => {
     cluster = await Cluster.start({ name: 'copied', kinds: ['ours', kind, kind] })
     const original = cluster.member('ours1')

@@ -55,7 +55,7 @@ export const GO_READS = onPath('go-reads')
 export const ETCD_23 = onPath('etcd-2.3')
 export const ETCDCTL_23 = onPath('etcdctl-2.3')
 
-/** An earlier release of this project, such as `released-1.0.0`. test/suites/external/released.sh builds them. */
+/** An earlier release of this project, such as `released-2.0.0`. test/suites/external/released.sh builds them. */
 export type ReleasedKind = `released-${string}`
 
 /** The program that a member runs: the machine's etcd, another version of etcd, ours, or an earlier release of ours. */

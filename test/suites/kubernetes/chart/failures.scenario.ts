@@ -1,16 +1,16 @@
-// Goal: no Helm command, finished or interrupted, costs the quorum or the backups. Method: with Helm 3 and Helm 4, a release of
-// chart 1.0.0 is upgraded in a namespace with a CPU quota, while a client writes. The tests of each group build on each other.
+// Goal: no Helm command, finished or interrupted, costs the quorum or the backups. Method: with Helm 3 and Helm 4, the last
+// released chart is upgraded in a namespace with a CPU quota, while a client writes. The tests of each group build on each other.
 import { mkdirSync, readFileSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { generateIdentity, identityToRecipient } from 'age-encryption'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
+import { LAST_RELEASE } from '../../../../tools/check/releases.mjs'
 import { addVolumes, onNode, startCluster, stopCluster } from '../support/cluster.js'
 import { ROOT, run } from '../support/command.js'
-import { buildImage, buildRevisionImage, type Image, REVISION_1_0_0 } from '../support/images.js'
+import { buildImage, buildReleasedImage, type Image } from '../support/images.js'
 import { Writer } from '../support/writer.js'
 import { CHART, createNamespace, putSecret, Release, TAG } from './release.js'
 
-const RELEASED_TAG = '1.0.0'
 const WAIT = ['--wait', '--timeout=10m']
 const REUSE = [CHART, '--reuse-values']
 const resources = { requests: { cpu: '10m', memory: '128Mi' }, limits: { cpu: 1 } }
@@ -18,7 +18,7 @@ let image: Image
 
 beforeAll(async () => {
   image = await buildImage(TAG)
-  await startCluster({ images: [image, await buildRevisionImage(REVISION_1_0_0, RELEASED_TAG)] })
+  await startCluster({ images: [image, await buildReleasedImage()] })
   await addVolumes(1, 30)
 })
 
@@ -52,15 +52,15 @@ describe.each([
       .poll(() => release.kubectl(['wait', `--for=condition=Ready=${value}`, `pod/${pod}`]))
       .toBeDefined()
 
-  test('upgrades chart 1.0.0 with its values, after a scale-down of it was interrupted', async () => {
+  test('upgrades the last released chart with its values, after a scale-down of it was interrupted', async () => {
     // Nodes see the files of this checkout.
     const directory = join(ROOT, '.tmp', 'kubernetes', namespace)
     mkdirSync(directory, { recursive: true })
-    await run('git', ['archive', `--output=${directory}/chart.tar`, REVISION_1_0_0, CHART])
+    await run('git', ['archive', `--output=${directory}/chart.tar`, LAST_RELEASE.commit, CHART])
     await run('tar', ['-C', directory, '-xf', `${directory}/chart.tar`])
     const released = join(directory, CHART)
     await createNamespace(namespace)
-    const values = { resources, image: { tag: RELEASED_TAG }, backup: { enabled: true } }
+    const values = { resources, image: { tag: LAST_RELEASE.version }, backup: { enabled: true } }
     await release.helm('install', [released, '--values=-', ...WAIT], JSON.stringify(values))
     const endpoints = [`http://${release.address}`]
     writer = await Writer.start({ name: namespace, namespace: 'default', image, endpoints })

@@ -11,6 +11,7 @@ import {
   writeFileSync,
 } from 'node:fs'
 import { join } from 'node:path'
+import { LAST_RELEASE } from '../../../../tools/check/releases.mjs'
 import { onPath } from '../../interop/support/member-process.js'
 import { ROOT, run } from './command.js'
 
@@ -19,9 +20,6 @@ const ARCHIVES = join(ROOT, '.tmp', 'kubernetes')
 
 /** The version of this checkout. */
 export const VERSION: string = JSON.parse(readFileSync(join(ROOT, 'package.json'), 'utf8')).version
-
-/** The commit of release 1.0.0. */
-export const REVISION_1_0_0 = '60d74642'
 
 /** A built image. */
 export interface Image {
@@ -51,7 +49,7 @@ async function build(name: string, checkout: string, options: readonly string[])
 }
 
 /** Builds this checkout as `etcd-server:TAG`. `options` are passed to `podman build`. */
-export function buildImage(tag = VERSION): Promise<Image> {
+export function buildImage(tag: string): Promise<Image> {
   return build(`docker.io/library/etcd-server:${tag}`, ROOT, [])
 }
 
@@ -72,13 +70,13 @@ async function buildFrom(name: string, fill: (directory: string) => Promise<void
   }
 }
 
-/** Builds a commit with its own Dockerfile as `etcd-server:TAG`, unless an earlier run has built that tag. */
-export async function buildRevisionImage(revision: string, tag: string): Promise<Image> {
-  const name = `docker.io/library/etcd-server:${tag}`
+/** Builds the last release with its own Dockerfile as `etcd-server:VERSION`, unless an earlier run has built that tag. */
+export async function buildReleasedImage(): Promise<Image> {
+  const name = `docker.io/library/etcd-server:${LAST_RELEASE.version}`
   if (existsSync(archiveOf(name))) return { name, archive: archiveOf(name) }
   return buildFrom(name, async (directory) => {
     const tar = join(directory, 'source.tar')
-    await run('git', ['archive', '--output', tar, revision])
+    await run('git', ['archive', '--output', tar, LAST_RELEASE.commit])
     await run('tar', ['-C', directory, '-xf', tar])
     rmSync(tar)
   })

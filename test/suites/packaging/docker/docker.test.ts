@@ -3,6 +3,7 @@
 import { existsSync, mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest'
+import { LAST_RELEASE } from '../../../../tools/check/releases.mjs'
 import { onPath } from '../../interop/support/member-process.js'
 import { untilReady } from '../../interop/support/until.js'
 import { COMPOSE_SETUPS } from './compose-setups.js'
@@ -20,8 +21,7 @@ import {
 } from './docker.js'
 import { followSteps } from './follow-steps.js'
 
-/** The oldest release that a member can roll back to. */
-const OLD = { image: 'etcd-server:1.0.0', commit: '60d74642' }
+const OLD = { image: `etcd-server:${LAST_RELEASE.version}`, commit: LAST_RELEASE.commit }
 const DAEMON = '"$HERE/daemon.sh" "$STATE"'
 const URLS = '--listen-client-urls http://0.0.0.0:2379 --advertise-client-urls http://0.0.0.0:2379'
 const canRun = process.getuid?.() === 0 && existsSync(onPath('dockerd'))

@@ -170,7 +170,6 @@ export class StoredContent {
     await expect(put).rejects.toThrow('tenant team has reached its limit')
   }
 
-  /** Uses only this member, because the etcdctl of 1.x cannot send a v2 user to a later release. */
   #ctl(member: MemberProcess, command: string): Promise<string> {
     return this.#cluster.ctl([...this.rootFlags, ...command.split(' ')], {
       program: etcdctlOf(member.options.kind),
