@@ -15,6 +15,7 @@ import {
   filesWithEarlyReleases,
   oversizedDirectories,
   tidySource,
+  unusedBenchScripts,
 } from '../tools/check/tidy.js'
 
 const root = resolve(import.meta.dirname, '..')
@@ -41,6 +42,10 @@ describe('the source tree', () => {
 
   test.each(['src', 'console', 'test', 'tools', 'bench'])('has small directories in %s', (name) => {
     expect(oversizedDirectories(join(root, name))).toEqual([])
+  })
+
+  test('has no unused benchmark script', () => {
+    expect(unusedBenchScripts(root)).toEqual([])
   })
 
   test('names releases before 1.0 only in the listed files, and in each of them', () => {
@@ -116,6 +121,20 @@ describe('the checks', () => {
   test('tell a release before 1.0 from an IP address and a later release', () => {
     const files = { 'docs/a.md': 'Since 0.10.3.', 'src/b.ts': '10.0.1.2, 0.1.2.3, 1.0.0, 20.19.0' }
     expect(filesWithEarlyReleases(tree(files))).toEqual(['docs/a.md'])
+  })
+
+  test('find a benchmark script that only names itself', () => {
+    const files = {
+      'package.json': '"node bench/run.mjs"',
+      'bench/run.mjs': "import './lib/a.mjs'",
+      'bench/lib/a.mjs': '',
+      'bench/b.mjs': '',
+      'bench/c.mjs': '',
+      'bench/d.mjs': '// Usage: node bench/d.mjs',
+      'docs/page.md': 'Run `bench/b.mjs`.',
+      'test/suites/soak/soak.mjs': "import '../../../bench/c.mjs'",
+    }
+    expect(unusedBenchScripts(tree(files))).toEqual(['bench/d.mjs'])
   })
 
   test('find an oversized directory', () => {

@@ -120,6 +120,31 @@ export function oversizedDirectories(root: string): string[] {
     .map(([directory, count]) => `${directory}: ${count} files`)
 }
 
+/** The files below these directories of `root`, with one of these extensions. */
+const filesIn = (root: string, directories: readonly string[], extension: RegExp): string[] =>
+  directories
+    .flatMap((name) => readdirSync(join(root, name), { recursive: true, withFileTypes: true }))
+    .filter(({ name }) => extension.test(name))
+    .map((entry) => join(entry.parentPath, entry.name))
+
+/**
+ * The scripts in `bench/` that no npm script, page, test or other script names by a path from its own
+ * directory or from `root`.
+ */
+export function unusedBenchScripts(root: string): string[] {
+  const users = filesIn(root, ['bench', 'docs', 'test/suites/soak'], /\.(md|mjs)$/)
+  const used = new Set(
+    [join(root, 'package.json'), ...users].flatMap((user) =>
+      (readFileSync(user, 'utf8').match(/[\w./-]+\.mjs/g) ?? [])
+        .flatMap((path) => [join(dirname(user), path), join(root, path)])
+        .filter((file) => file !== user),
+    ),
+  )
+  return sourceFiles(join(root, 'bench'))
+    .filter((file) => !used.has(file))
+    .map((file) => pathBelow(root, file))
+}
+
 /** A release of this project before 1.0, but not a part of an IP address. */
 const EARLY_RELEASE = /(?<![\w.])0\.[1-9]\d?\.\d(?!\.?\d)/
 
@@ -139,10 +164,7 @@ export const EARLY_RELEASE_FILES: readonly string[] = [
 
 /** The files of the manual and the source that name a release before 1.0, relative to `root`. */
 export function filesWithEarlyReleases(root: string): string[] {
-  return ['docs', 'src']
-    .flatMap((name) => readdirSync(join(root, name), { recursive: true, withFileTypes: true }))
-    .filter(({ name }) => /\.(md|ts)$/.test(name))
-    .map((entry) => join(entry.parentPath, entry.name))
+  return filesIn(root, ['docs', 'src'], /\.(md|ts)$/)
     .filter((file) => EARLY_RELEASE.test(readFileSync(file, 'utf8')))
     .map((file) => pathBelow(root, file))
     .sort()
