@@ -1,6 +1,6 @@
 /**
  * Interface to the numbered segment files of one backend: a directory in production, files on a
- * simulated disk in tests. Types only; the contract is test/suites/contract/segment-files.contract.ts.
+ * simulated disk in tests. Types only; the contract is in test/suites/contract.
  *
  * Callbacks are called once and never synchronously. Nothing is durable before `sync`. Once the
  * backend's engine is closed, every operation fails, except that `remove` does nothing.
