@@ -60,6 +60,12 @@ export const isSameMember = (one: string, other: string): boolean =>
 /** Whether the owner in a file name is a data directory of the member `id`. */
 export const isOwnedBy = (owner: string, id: MemberId): boolean => isSameMember(owner, idToHex(id))
 
+/** The files of a member, including those from other copies of its data directory. */
+export function filesOfMember(files: BackupFiles, owner: string): BackupFiles {
+  const all = [...files.stores, ...files.positions, ...files.logs, ...files.starts]
+  return groupParsedNames(all.filter(({ member }) => isSameMember(member, owner)))
+}
+
 /** Selects the WAL archive files that a listing must include. */
 export type LogFilter = (log: LogName) => boolean
 

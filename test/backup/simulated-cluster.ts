@@ -3,8 +3,8 @@ import { mkdirSync } from 'node:fs'
 import { join } from 'node:path'
 import { Metrics } from '../../src/api/ops/metrics.js'
 import { BackupEncoder } from '../../src/backup/backup-encoder.js'
-import { BackupScheduler } from '../../src/backup/backup-scheduler.js'
 import { LastSnapshot } from '../../src/backup/last-snapshot.js'
+import { BackupScheduler } from '../../src/backup/scheduler/backup-scheduler.js'
 import { WalArchive } from '../../src/backup/wal-archive.js'
 import {
   type ClusterId,

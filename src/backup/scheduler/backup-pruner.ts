@@ -1,14 +1,12 @@
-import type { MemberId } from '../base/ids.js'
-import { failureWithOwner } from '../platform/fs/owner-hint.js'
-import type { Log } from '../ports/log.js'
-import { BackupDecoder, IdentityError } from './backup-decoder.js'
-import type { BackupTarget } from './backup-target.js'
-import { isSameMember, type LogFilter } from './chains.js'
-import { CorruptBackupError } from './checksum.js'
-import { type BackupFiles, parseBackupName, positionOf, type StoreName } from './file-names.js'
-import type { LastSnapshot } from './last-snapshot.js'
-import { hasExpired, reasonToKeep, removedMembersIn } from './removed-members.js'
-import { byAge, expiredFiles } from './retention.js'
+import type { MemberId } from '../../base/ids.js'
+import { failureWithOwner } from '../../platform/fs/owner-hint.js'
+import { BackupDecoder, IdentityError } from '../backup-decoder.js'
+import { filesOfMember, isSameMember, type LogFilter, listBackups } from '../chains.js'
+import { CorruptBackupError } from '../checksum.js'
+import { type BackupFiles, parseBackupName, positionOf, type StoreName } from '../file-names.js'
+import { hasExpired, reasonToKeep, removedMembersIn } from '../removed-members.js'
+import { byAge, expiredFiles } from '../retention.js'
+import type { BackupContext } from './backup-context.js'
 
 /**
  * Failed deletions of one kind of file after which the newer files of that kind are left for the
@@ -27,17 +25,12 @@ export const FULL_LOCATION_ADVICE =
 export const DENIED_DELETION_ADVICE =
   'backups continue; allow deletions, or expire old files in another way, such as a lifecycle rule'
 
-interface PrunerOptions {
+interface PrunerOptions extends BackupContext {
   readonly retention: number
-  readonly memberId: string
-  readonly target: BackupTarget
-  readonly lastSnapshot: LastSnapshot
-  readonly log: Log
-  readonly signal: AbortSignal
 }
 
 /** A member's files at one time, as `listBackups` returns them. */
-export interface Inventory {
+interface Inventory {
   readonly files: BackupFiles
   /** The files of all members and clusters in the location. */
   readonly all: BackupFiles
@@ -46,8 +39,6 @@ export interface Inventory {
   readonly chain: string | undefined
   readonly nowMs: number
 }
-
-type TakeInventory = (isWanted: LogFilter) => Promise<Inventory>
 
 /** Deletes a member's backups: the expired ones, and others only in exchange for a new one. */
 export class BackupPruner {
@@ -68,23 +59,24 @@ export class BackupPruner {
    * Deletes the backups beyond the retention, including those of removed members. A failed deletion
    * is only logged.
    */
-  async removeExpired(takeInventory: TakeInventory): Promise<void> {
+  async removeExpired(nowMs: number): Promise<void> {
     const { memberId: member, retention } = this.#options
-    const { all, files, nowMs, removedIds } = await takeInventory(() => false)
+    const { all, files, removedIds } = await this.#inventory(nowMs, () => false)
     const stores = files.stores.filter((store) => store.member === member)
     const oldest = byAge(stores, nowMs).at(-retention)
     let keptFrom = Number.POSITIVE_INFINITY
     for (const removed of removedMembersIn(all, removedIds)) {
       if (removed.member === member || this.#keptMembers.has(removed.member)) continue
       if (oldest !== undefined && hasExpired(removed, oldest, all))
-        await this.#removeFilesOf(removed.member, takeInventory)
+        await this.#removeFilesOf(removed.member, nowMs)
       else keptFrom = Math.min(keptFrom, removed.comparedFrom)
     }
     // The entries after a retained snapshot cannot expire, and are most of the archive, so they
     // need not be listed.
     const keptStores = byAge(stores, nowMs).slice(-retention)
     const kept = keptStores.flatMap(({ name }) => positionOf(name, files) ?? [])
-    const { files: candidates, chain } = await takeInventory(
+    const { files: candidates, chain } = await this.#inventory(
+      nowMs,
       (log) =>
         log.member === member &&
         !kept.some((one) => one.chain === log.chain && one.index < log.last),
@@ -92,9 +84,10 @@ export class BackupPruner {
     await this.#remove(expiredFiles(candidates, { member, retention, chain, nowMs, keptFrom }))
   }
 
-  async #removeFilesOf(owner: string, takeInventory: TakeInventory): Promise<void> {
+  async #removeFilesOf(owner: string, nowMs: number): Promise<void> {
     const { log, memberId: member, signal, target } = this.#options
-    const inventory = await takeInventory(
+    const inventory = await this.#inventory(
+      nowMs,
       (one) => one.member === owner || isSameMember(one.member, member),
     )
     const { all, removedIds } = inventory
@@ -124,8 +117,9 @@ export class BackupPruner {
    * Makes space in a full location for a write whose size `measure` returns. Keeps an intact
    * snapshot. Resolves to whether it deleted a snapshot, so that a retry is worthwhile.
    */
-  async freeSpace(inventory: Inventory, measure: () => Promise<number>): Promise<boolean> {
-    const { memberId, retention, target } = this.#options
+  async freeSpace(measure: () => Promise<number>): Promise<boolean> {
+    const { memberId, retention, target, wallMs } = this.#options
+    const inventory = await this.#inventory(wallMs(), ({ member }) => member === memberId)
     const stores = inventory.files.stores.filter(({ member }) => member === memberId)
     const own = byAge(stores, inventory.nowMs)
     const freeBytes = await target.freeBytes()
@@ -189,6 +183,13 @@ export class BackupPruner {
       if (error instanceof IdentityError) return true
       throw error
     }
+  }
+
+  async #inventory(nowMs: number, isWanted: LogFilter): Promise<Inventory> {
+    const { archive, member, memberId, signal, target } = this.#options
+    const { files: all } = await listBackups(target, signal, isWanted)
+    const files = filesOfMember(all, memberId)
+    return { files, all, removedIds: member.membership.removedIds(), chain: archive?.chain, nowMs }
   }
 
   #filesBeyond(retention: number, { files, chain, nowMs }: Inventory): readonly string[] {
