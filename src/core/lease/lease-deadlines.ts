@@ -1,9 +1,9 @@
+import { type HeapAccess, IndexedHeap } from '../../base/collections/indexed-heap.js'
 import type { LeaseId } from '../../base/ids.js'
 import { sortInSlices } from '../../base/scheduling/sliced-sort.js'
 import { forEachInSlices, type SlicedWork } from '../../base/scheduling/sliced-work.js'
 import type { LeaseCheckpoint } from '../../wire/rpc.js'
 import { FOREVER, type Lease } from './lease.js'
-import { type HeapAccess, LeaseHeap } from './lease-heap.js'
 import {
   LEASE_TTL_MAX,
   PILE_UP_LEASES,
@@ -12,14 +12,14 @@ import {
 } from './limits.js'
 
 const byExpiry: HeapAccess<Lease> = {
-  dueMs: (lease) => lease.expiryDueMs,
+  isSooner: (one, other) => one.expiryDueMs < other.expiryDueMs,
   heapIndex: (lease) => lease.expiryHeapIndex,
   setHeapIndex: (lease, heapIndex) => {
     lease.expiryHeapIndex = heapIndex
   },
 }
 const byCheckpoint: HeapAccess<Lease> = {
-  dueMs: (lease) => lease.checkpointDueMs,
+  isSooner: (one, other) => one.checkpointDueMs < other.checkpointDueMs,
   heapIndex: (lease) => lease.checkpointHeapIndex,
   setHeapIndex: (lease, heapIndex) => {
     lease.checkpointHeapIndex = heapIndex
@@ -32,8 +32,8 @@ const byCheckpoint: HeapAccess<Lease> = {
 export class LeaseDeadlines {
   readonly #checkpoints: boolean
   readonly #checkpointIntervalMs: number
-  readonly #expiries = new LeaseHeap<Lease>(byExpiry)
-  readonly #checkpointTimes = new LeaseHeap<Lease>(byCheckpoint)
+  readonly #expiries = new IndexedHeap<Lease>(byExpiry)
+  readonly #checkpointTimes = new IndexedHeap<Lease>(byCheckpoint)
   /** Until this time, the previous leader may still confirm renewals. */
   #overlapEndMs = Number.NEGATIVE_INFINITY
 

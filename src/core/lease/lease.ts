@@ -1,8 +1,8 @@
+import { NOT_IN_HEAP } from '../../base/collections/indexed-heap.js'
 import type { Sequence } from '../../base/collections/sequence.js'
 import { type MaySkip, SortedMap } from '../../base/collections/sorted-map.js'
 import type { LeaseId } from '../../base/ids.js'
 import { invariant } from '../../base/invariant.js'
-import { NOT_IN_HEAP } from './lease-heap.js'
 
 /** The expiry of leases on members other than the leader. */
 export const FOREVER = Number.POSITIVE_INFINITY

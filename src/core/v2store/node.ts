@@ -1,4 +1,5 @@
 /** A node of the v2 tree: a file or a directory. Changed by the store only. */
+import { NOT_IN_HEAP } from '../../base/collections/indexed-heap.js'
 import { SortedMap } from '../../base/collections/sorted-map.js'
 import { compareGo, isPlainText } from '../../base/format/go-json.js'
 import { invariant } from '../../base/invariant.js'
@@ -33,8 +34,8 @@ export class TreeNode {
   /** Children by name; `undefined` = this is a file. */
   children: Map<string, TreeNode> | SortedMap<TreeNode> | undefined
   parent: TreeNode | undefined
-  /** Index in the TTL heap; -1 = not in it. Only the heap writes this. */
-  heapIndex = -1
+  /** Index in the TTL heap. Only the heap writes this. */
+  heapIndex = NOT_IN_HEAP
   /** Approximate memory of this node and its descendants. Only the tree writes this. */
   bytes = 0
 

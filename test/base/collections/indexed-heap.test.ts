@@ -1,7 +1,7 @@
 /** The heap against sorting: random puts, moves and removals of many items. */
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
-import { LeaseHeap, NOT_IN_HEAP } from '../../../src/core/lease/lease-heap.js'
+import { IndexedHeap, NOT_IN_HEAP } from '../../../src/base/collections/indexed-heap.js'
 
 interface Item {
   dueMs: number
@@ -9,7 +9,7 @@ interface Item {
 }
 
 const access = {
-  dueMs: (item: Item) => item.dueMs,
+  isSooner: (one: Item, other: Item) => one.dueMs < other.dueMs,
   heapIndex: (item: Item) => item.heapIndex,
   setHeapIndex: (item: Item, heapIndex: number) => {
     item.heapIndex = heapIndex
@@ -24,7 +24,7 @@ test('the top of the heap is the earliest item after any inserts, updates and re
   })
   fc.assert(
     fc.property(fc.array(step, { maxLength: 300, size: 'max' }), (steps) => {
-      const heap = new LeaseHeap<Item>(access)
+      const heap = new IndexedHeap<Item>(access)
       const items = Array.from({ length: 61 }, () => ({ dueMs: 0, heapIndex: NOT_IN_HEAP }))
       const present = new Set<Item>()
       for (const { at, dueMs, isPut } of steps) {
@@ -45,4 +45,16 @@ test('the top of the heap is the earliest item after any inserts, updates and re
     }),
     { numRuns: 50 },
   )
+})
+
+test("equal items leave in the order of Go's heap", () => {
+  const heap = new IndexedHeap<Item>(access)
+  const items = Array.from({ length: 5 }, () => ({ dueMs: 9, heapIndex: NOT_IN_HEAP }))
+  for (const item of items) heap.put(item)
+  const order: number[] = []
+  for (let item = heap.soonest; item !== undefined; item = heap.soonest) {
+    order.push(items.indexOf(item) + 1)
+    heap.maybeRemove(item)
+  }
+  expect(order).toEqual([1, 5, 4, 3, 2])
 })

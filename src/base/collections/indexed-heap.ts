@@ -1,20 +1,21 @@
-import { invariant } from '../../base/invariant.js'
+import { invariant } from '../invariant.js'
 
 /** The heap index of an item that is in no heap. */
 export const NOT_IN_HEAP = -1
 
-/** Accessors for the due time and the heap index, which are stored in the items themselves. */
+/** The order of the items, and accessors for the heap index, which each item stores. */
 export interface HeapAccess<T> {
-  dueMs(item: T): number
+  isSooner(one: T, other: T): boolean
   heapIndex(item: T): number
   setHeapIndex(item: T, index: number): void
 }
 
 /**
- * A binary min-heap ordered by due time. Items store their own index, so any of them can be moved
- * or removed in O(log n), without a search or an allocation.
+ * A binary min-heap. Items store their own index, so any of them can be moved or removed in
+ * O(log n), without a search or an allocation. It makes the same moves as Go's `container/heap`,
+ * which decide the order of equal items: v2 nodes must expire in the same order as in etcd.
  */
-export class LeaseHeap<T> {
+export class IndexedHeap<T> {
   readonly #items: T[] = []
   readonly #access: HeapAccess<T>
 
@@ -69,12 +70,11 @@ export class LeaseHeap<T> {
 
   #siftUp(from: number): void {
     const item = this.#items[from] as T
-    const dueMs = this.#access.dueMs(item)
     let index = from
     while (index > 0) {
       const parentIndex = (index - 1) >> 1
       const parent = this.#items[parentIndex] as T
-      if (this.#access.dueMs(parent) <= dueMs) break
+      if (!this.#access.isSooner(item, parent)) break
       this.#store(parent, index)
       index = parentIndex
     }
@@ -84,7 +84,6 @@ export class LeaseHeap<T> {
   /** Returns whether the item moved. */
   #siftDown(from: number): boolean {
     const item = this.#items[from] as T
-    const dueMs = this.#access.dueMs(item)
     const count = this.#items.length
     let index = from
     for (;;) {
@@ -93,12 +92,12 @@ export class LeaseHeap<T> {
       let child = this.#items[childIndex] as T
       if (childIndex + 1 < count) {
         const right = this.#items[childIndex + 1] as T
-        if (this.#access.dueMs(right) < this.#access.dueMs(child)) {
+        if (this.#access.isSooner(right, child)) {
           child = right
           childIndex++
         }
       }
-      if (this.#access.dueMs(child) >= dueMs) break
+      if (!this.#access.isSooner(child, item)) break
       this.#store(child, index)
       index = childIndex
     }
