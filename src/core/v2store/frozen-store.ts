@@ -5,13 +5,13 @@ import { formatRfc3339Nano } from '../../base/format/rfc3339.js'
 import { SORT_SLICE_COST, sortInSlices } from '../../base/scheduling/sliced-sort.js'
 import type { SlicedWork } from '../../base/scheduling/sliced-work.js'
 import type { EventHistory } from './event-history.js'
-import { FrozenTree, type TreeCopy } from './frozen-tree.js'
 import { KEY_DEPTH_MAX } from './key-depth.js'
 import type { Expiry, TreeNode } from './node.js'
 import { nameOf } from './node-path.js'
 import { PERMANENT, type StoreContents } from './store-json.js'
 import { TextChunks, type WriteText, writeQuoted } from './text-chunks.js'
 import type { Tree } from './tree.js'
+import { TreeCopier, type TreeCopy } from './tree-copier.js'
 
 /**
  * etcd cannot read a tree of this depth: Go's decoder stops at 10,000 levels of JSON, and each node
@@ -28,13 +28,13 @@ function encodeExpiry(expiry: Expiry | undefined): string {
 
 /** The contents of a store at one moment, which can be encoded while the store changes. */
 export class FrozenStore {
-  readonly #tree: FrozenTree
+  readonly #tree: TreeCopier
   readonly #history: EventHistory
   /** The JSON after the history. */
   readonly #end: string
 
   constructor(tree: Tree, { history, index, statistics, version }: Omit<StoreContents, 'root'>) {
-    this.#tree = new FrozenTree(tree)
+    this.#tree = new TreeCopier(tree)
     this.#history = history.clone()
     const stats = statistics.encode()
     this.#end = `},"CurrentIndex":${index},"Stats":${stats},"CurrentVersion":${version}}`

@@ -1,5 +1,4 @@
 /** The JSON of a read that may be large, produced in bounded steps from one state of the store. */
-import { SortedMap } from '../../base/collections/sorted-map.js'
 import { compareGo, Quoter } from '../../base/format/go-json.js'
 import { sortInSlices } from '../../base/scheduling/sliced-sort.js'
 import type { SlicedWork } from '../../base/scheduling/sliced-work.js'
@@ -10,15 +9,14 @@ import {
   type Style,
   type V2NodeView,
 } from './event.js'
-import type { TreeNode } from './node.js'
+import { FrozenView, type NodePart, SLOT_BYTES } from './frozen-view.js'
+import { NODE_BYTES, type TreeNode } from './node.js'
 import { isAtOrBelow } from './node-path.js'
 import type { ListOptions } from './operations.js'
-import { NODE_BYTES, type Tree, type TreeReader } from './tree.js'
+import type { Tree } from './tree.js'
 
 /** A step ends after visiting nodes of this total cost. */
 const STEP_COST = 8192
-/** The memory of one element of an array. */
-const SLOT_BYTES = 8
 
 /** Names can be long, and comparing them takes as much longer. */
 const costOf = ({ path }: TreeNode): number => 1 + (path.length >>> 7)
@@ -37,11 +35,8 @@ interface OpenDirectory {
   hasNodes: boolean
 }
 
-/**
- * A listing reads the live tree. To continue after the store has changed, it needs `preserve`: the
- * tree then hands it the old state of each node before the node's first change.
- */
-export class V2Listing implements TreeReader {
+/** A listing reads the live tree. To continue after the store has changed, it needs `preserve`. */
+export class V2Listing {
   /** The store's index in the state that is listed. */
   readonly etcdIndex: number
   /** The most memory that walking and sorting the directories takes. */
@@ -55,10 +50,7 @@ export class V2Listing implements TreeReader {
   #text = '{"action":"get","node":'
   #isEnd = false
   #hasStarted = false
-  /** By path. A path belongs to one node in the listed state. */
-  #oldViews: SortedMap<V2NodeView> | undefined
-  #oldChildren: SortedMap<readonly TreeNode[]> | undefined
-  #onRetained: ((bytes: number) => void) | undefined
+  #view: FrozenView | undefined
 
   constructor(tree: Tree, top: TreeNode, etcdIndex: number, options: ListOptions) {
     this.etcdIndex = etcdIndex
@@ -113,38 +105,25 @@ export class V2Listing implements TreeReader {
    * and may call `close`.
    */
   preserve(onRetained: (bytes: number) => void): void {
-    this.#onRetained = onRetained
-    this.#tree.readers.add(this)
+    this.#view ??= new FrozenView(this.#tree.views, {
+      needs: (node, part) => this.#needs(node, part),
+      onChange: (bytes) => bytes > 0 && onRetained(bytes),
+    })
   }
 
   /** Idempotent. */
   close(): void {
-    this.#tree.readers.delete(this)
+    this.#view?.close()
     this.#open.length = 0
-    this.#oldViews = undefined
-    this.#oldChildren = undefined
   }
 
-  beforeChange(node: TreeNode): void {
-    if (!this.#mayList(node) || this.#oldViews?.get(node.path) !== undefined) return
-    this.#oldViews ??= new SortedMap()
-    this.#oldViews.set(node.path, node.view(this.#options.nowMs))
-    this.#onRetained?.(NODE_BYTES + node.value.length)
-  }
-
-  beforeChildrenChange(node: TreeNode, children: () => readonly TreeNode[]): void {
-    const isEntered = this.#options.isRecursive || node.path === this.#path
-    if (!isEntered || !this.#mayList(node) || this.#oldChildren?.get(node.path) !== undefined)
-      return
-    if (this.#open.some((open) => open.node === node && open.children !== undefined)) return
-    this.#oldChildren ??= new SortedMap()
-    this.#oldChildren.set(node.path, children())
-    this.#onRetained?.(NODE_BYTES + SLOT_BYTES * children().length)
-  }
-
-  beforeRemoval(node: TreeNode): void {
-    const isAbove = node.createdIndex <= this.etcdIndex && isAtOrBelow(this.#path, node.path)
-    if (isAbove || this.#mayList(node)) this.#onRetained?.(node.bytes)
+  #needs(node: TreeNode, part: NodePart): boolean {
+    if (part === 'subtree' && isAtOrBelow(this.#path, node.path))
+      return node.createdIndex <= this.etcdIndex
+    if (!this.#mayList(node)) return false
+    if (part !== 'children') return true
+    if (!this.#options.isRecursive && node.path !== this.#path) return false
+    return !this.#open.some((open) => open.node === node && open.children !== undefined)
   }
 
   /** False for a file that was replaced since, whose old state was kept at that change. */
@@ -162,8 +141,7 @@ export class V2Listing implements TreeReader {
 
   #readChildren(directory: OpenDirectory): void {
     const { node } = directory
-    // Listings share the old children, so each sorts a copy.
-    const children = this.#oldChildren?.get(node.path)?.slice() ?? node.childArray()
+    const children = this.#view?.childrenOf(node) ?? node.childArray()
     directory.children = children
     if (!this.#options.isSorted || children.length < 2) return
     const compare = (a: TreeNode, b: TreeNode): number =>
@@ -185,7 +163,7 @@ export class V2Listing implements TreeReader {
     if (!child.isHidden || listsHidden === true) {
       this.#text += hasNodes ? ',' : encodeDirectoryStart(view, this.#style)
       directory.hasNodes = true
-      this.#add(child, this.#oldViews?.get(child.path) ?? child.view(nowMs), isRecursive)
+      this.#add(child, (this.#view?.fieldsOf(child) ?? child).view(nowMs), isRecursive)
     }
     return costOf(child)
   }

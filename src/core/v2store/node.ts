@@ -12,6 +12,9 @@ export interface Expiry {
   readonly text?: string | undefined
 }
 
+/** Approximate memory of a node without its strings. */
+export const NODE_BYTES = 256
+
 /** A larger directory gets a `SortedMap`, which would take more memory for a small one. */
 const MAP_CHILDREN_MAX = 4096
 

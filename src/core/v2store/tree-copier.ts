@@ -1,7 +1,8 @@
 /** Copies the v2 tree as it was at one moment, in slices, while the tree changes. */
 import type { SlicedWork } from '../../base/scheduling/sliced-work.js'
+import { FrozenView } from './frozen-view.js'
 import type { Expiry, TreeNode } from './node.js'
-import { sliceNodes, type Tree, type TreeReader } from './tree.js'
+import { sliceNodes, type Tree } from './tree.js'
 
 /** The copy advances in steps of this many nodes. */
 const STEP_NODES = 32
@@ -20,25 +21,22 @@ export interface TreeCopy {
   readonly directoryDepth: number
 }
 
-type Fields = Pick<TreeNode, 'createdIndex' | 'expiry' | 'modifiedIndex' | 'value'>
-
 /**
- * Until the copy is complete, the tree hands over the old state of each node before it changes.
- * Every change also advances the copy by one step. That bounds the old state, and ends the
- * subscription even if nobody asks for the copy.
+ * Every change of the tree also advances the copy by one step. That bounds the old state, and closes
+ * the view even if nobody asks for the copy.
  */
-export class FrozenTree implements TreeReader {
-  readonly #readers: Tree['readers']
-  readonly #oldFields = new Map<TreeNode, Fields>()
-  readonly #oldChildren = new Map<TreeNode, readonly TreeNode[]>()
+export class TreeCopier {
+  readonly #view: FrozenView
   readonly #steps: Generator<void, TreeCopy, void>
   #copy: TreeCopy | undefined
 
   /** Runs the first slice, which completes the copy of a small tree. */
-  constructor({ readers, root }: Tree) {
-    this.#readers = readers
+  constructor({ root, views }: Tree) {
+    this.#view = new FrozenView(views, {
+      needs: (_, part) => part !== 'subtree',
+      onChange: () => this.#advance(STEP_NODES),
+    })
     this.#steps = this.#walk(root)
-    readers.add(this)
     this.#advance(sliceNodes())
   }
 
@@ -51,29 +49,12 @@ export class FrozenTree implements TreeReader {
     return this.#copy
   }
 
-  beforeChange(node: TreeNode): void {
-    const { createdIndex, expiry, modifiedIndex, value } = node
-    if (!this.#oldFields.has(node))
-      this.#oldFields.set(node, { createdIndex, expiry, modifiedIndex, value })
-    this.#advance(STEP_NODES)
-  }
-
-  beforeChildrenChange(node: TreeNode, children: () => readonly TreeNode[]): void {
-    if (!this.#oldChildren.has(node)) this.#oldChildren.set(node, children())
-    this.#advance(STEP_NODES)
-  }
-
-  /** Removed nodes no longer change, so the walk can read them later. */
-  beforeRemoval(): void {}
-
   #advance(nodeCount: number): void {
     for (let count = 0; count < nodeCount && this.#copy === undefined; count += STEP_NODES) {
       const next = this.#steps.next()
       if (next.done !== true) continue
       this.#copy = next.value
-      this.#readers.delete(this)
-      this.#oldFields.clear()
-      this.#oldChildren.clear()
+      this.#view.close()
     }
   }
 
@@ -89,7 +70,7 @@ export class FrozenTree implements TreeReader {
       const node = nodes[at] as TreeNode
       if (!node.isDirectory) continue
       directoryDepth = depth
-      for (const child of this.#oldChildren.get(node) ?? node.childArray())
+      for (const child of this.#view.childrenOf(node))
         if (nodes.push(child) % STEP_NODES === 0) yield
     }
     const { length } = nodes
@@ -100,8 +81,7 @@ export class FrozenTree implements TreeReader {
     const modifiedIndexes = new Float64Array(length)
     for (let at = 0; at < length; at++) {
       if (at % STEP_NODES === 0) yield
-      const node = nodes[at] as TreeNode
-      const fields = this.#oldFields.get(node) ?? node
+      const fields = this.#view.fieldsOf(nodes[at] as TreeNode)
       values[at] = fields.value
       expiries[at] = fields.expiry
       createdIndexes[at] = fields.createdIndex
