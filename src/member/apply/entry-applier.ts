@@ -1,6 +1,6 @@
-import { NO_MEMBER, type RequestId, requestId } from '../../base/ids.js'
+import type { RequestId } from '../../base/ids.js'
 import { exhaustive, invariant } from '../../base/invariant.js'
-import { type ClusterMember, parseAttributes } from '../../core/membership/cluster-member.js'
+import { parseAttributes } from '../../core/membership/cluster-member.js'
 import {
   compareVersions,
   detectInvalidDowngrade,
@@ -8,40 +8,31 @@ import {
   shortVersion,
   type Version,
 } from '../../core/membership/cluster-version.js'
-import { removesLastVoter } from '../../core/membership/dry-run.js'
-import { membershipErrors } from '../../core/membership/membership.js'
-import type { RawNode } from '../../core/raft/raw-node.js'
 import { applyV2Request } from '../../core/v2store/apply-request.js'
-import type { PeerNetwork } from '../../ports/peer-network.js'
 import { isKeyChange, openEntry, type V3Request } from '../../wire/raft-envelope.js'
-import { ConfChange, ConfChangeV2, type ConfState, type Entry } from '../../wire/raftpb.js'
+import { ConfChange, ConfChangeV2, type Entry } from '../../wire/raftpb.js'
 import type { V2Operation } from '../../wire/v2-request.js'
-import type { DeadMembers } from '../cluster/dead-member-removal.js'
-import type { CurrentState } from '../current-state.js'
 import type { MemberOptions } from '../member-options.js'
 import type { LatencyRecorder } from '../observe/latency-recorder.js'
-import type { PeerInbox } from '../raft/peer-inbox.js'
 import type { PendingProposals } from '../raft/pending-proposals.js'
 import type { Reactions } from '../reactions.js'
 import type { AuthEvents } from './auth-events.js'
-import { encodeConfState } from './conf-state-row.js'
+import {
+  ConfChangeApplier,
+  type ConfChangeApplierOptions,
+  idFields,
+} from './conf-change-applier.js'
 import type { PlaintextPasswords } from './plaintext-passwords.js'
 import { changesNothing, unknownEntryText } from './unknown-entries.js'
 import { hasMoreToExpire } from './v2-expiry.js'
 
-const LAST_VOTER = { kind: 'refused', error: 'LAST_VOTER' } as const
-
 export interface EntryApplierOptions
-  extends Pick<MemberOptions, 'clock' | 'clusterId' | 'id' | 'log' | 'removedAtStart' | 'tracer'> {
-  readonly current: Pick<CurrentState, 'confState' | 'setConfState' | 'state'>
+  extends ConfChangeApplierOptions,
+    Pick<MemberOptions, 'clock' | 'tracer'> {
   readonly proposals: Pick<PendingProposals, 'has' | 'ofPayload' | 'settle'>
   readonly plainPasswords: Pick<PlaintextPasswords, 'hashed' | 'isReady'>
   readonly authEvents: Pick<AuthEvents, 'applied'>
-  readonly node: Pick<RawNode, 'applyConfChange'>
-  readonly network: Pick<PeerNetwork, 'addPeer' | 'updatePeer' | 'removePeer'>
   readonly times: Pick<LatencyRecorder, 'applied' | 'appliedV2'>
-  readonly inbox: Pick<PeerInbox, 'removedFromCluster'>
-  readonly deadMembers?: Pick<DeadMembers, 'onJoinRejected'> | undefined
   readonly reactions: Pick<
     Reactions,
     'onNewTerm' | 'onV3Applied' | 'onV3Slice' | 'onVersionLowered' | 'onFatal'
@@ -55,11 +46,13 @@ export interface EntryApplierOptions
  */
 export class EntryApplier {
   readonly #options: EntryApplierOptions
+  readonly #confChanges: ConfChangeApplier
   /** The entry that is being applied in slices, and the time that its slices have taken. */
   #unfinished: Readonly<{ entry: Entry; request: V3Request; spentMs: number }> | undefined
 
   constructor(options: EntryApplierOptions) {
     this.#options = options
+    this.#confChanges = new ConfChangeApplier(options)
   }
 
   /**
@@ -101,15 +94,12 @@ export class EntryApplier {
           return
         }
         this.#advanceConsistentIndex(entry, isNew)
-        this.#applyConfChange(change, isNew)
+        this.#confChanges.apply(change, isNew)
         return
       }
       case 'EntryConfChangeV2':
         this.#advanceConsistentIndex(entry, isNew)
-        this.#setConfState(
-          this.#options.node.applyConfChange(ConfChangeV2.decode(entry.data)),
-          isNew,
-        )
+        this.#confChanges.applyJoint(ConfChangeV2.decode(entry.data), isNew)
         return
       case 'UNKNOWN':
         this.#failOnUnknown(entry, 'unknown entry type')
@@ -242,7 +232,7 @@ export class EntryApplier {
     const { version: cluster } = state.membership
     if (cluster === undefined) return
     const text = shortVersion(cluster)
-    const fields = this.#idFields()
+    const fields = idFields(this.#options)
     if (before === undefined) {
       log.info('set initial cluster version', { ...fields, 'cluster-version': text })
     } else if (shortVersion(before) !== text) {
@@ -256,98 +246,5 @@ export class EntryApplier {
     else if (before !== undefined && compareVersions(cluster, before) < 0) {
       reactions.onVersionLowered(before, cluster)
     }
-  }
-
-  #applyConfChange(change: ConfChange, isNew: boolean): void {
-    const { log, node, proposals } = this.#options
-    const { state } = this.#options.current
-    const { membership, membershipRows, store, v2 } = state
-    const id = requestId(change.id)
-    // An offline replay does not update the Raft configuration, so the voters of the membership
-    // must show the same result.
-    const voterLists = [this.#options.current.confState.voters, membership.votingMemberIds()]
-    const verdict = voterLists.every((voters) => removesLastVoter(change, voters))
-      ? LAST_VOTER
-      : membership.validate(change, { isReplayed: !isNew })
-    if (verdict.kind !== 'valid') {
-      // Raft waits for every change to be applied, so a rejected one is applied without a member
-      // id.
-      this.#setConfState(node.applyConfChange({ ...change, nodeId: NO_MEMBER }), isNew)
-      const error = verdict.kind === 'refused' ? membershipErrors[verdict.error] : undefined
-      if (isNew && error !== undefined) {
-        log.error('Validation on configuration change failed', { error: error.text })
-      }
-      const code = error?.code ?? 'INTERNAL'
-      if (isNew && code === 'TOO_MANY_LEARNERS') this.#options.deadMembers?.onJoinRejected()
-      proposals.settle(id, { kind: 'failed', code })
-      return
-    }
-    this.#setConfState(node.applyConfChange(change), isNew)
-    const applied = verdict.change
-    const changed = applied.kind === 'add' ? applied.member.id : applied.id
-    const before = membership.member(changed)
-    membership.apply(applied, { tree: v2, rows: isNew ? membershipRows : undefined })
-    const member = membership.member(changed) ?? before
-    const isMember = membership.member(changed) !== undefined
-    invariant(isMember !== membership.isRemoved(changed), 'an id is either a member or removed')
-    invariant(member !== undefined, 'a membership change refers to a member')
-    // Respond first: the next line stops a member that removes itself.
-    proposals.settle(id, { kind: 'applied', response: {}, revision: store.currentRevision })
-    this.#updatePeers(member, applied.kind)
-  }
-
-  /** Logs a membership change and updates the network's peers. */
-  #updatePeers(member: ClusterMember, kind: 'add' | 'promote' | 'remove' | 'update'): void {
-    const { id: self, inbox, log, network, removedAtStart } = this.#options
-    const fields = this.#idFields()
-    const { id, isLearner, peerUrls: urls } = member
-    const isSelf = id === self
-    const isPeer = !isSelf && !removedAtStart.has(id)
-    const shown = id.toString(16)
-    switch (kind) {
-      case 'add':
-        log.info('added member', {
-          ...fields,
-          'added-peer-id': shown,
-          'added-peer-peer-urls': urls,
-          'added-peer-is-learner': isLearner,
-        })
-        if (isPeer) network.addPeer(id, urls)
-        return
-      case 'update':
-        log.info('updated member', {
-          ...fields,
-          'updated-remote-peer-id': shown,
-          'updated-remote-peer-urls': urls,
-        })
-        if (isPeer) network.updatePeer(id, urls)
-        return
-      case 'promote':
-        log.info('promote member', { ...fields, 'promoted-member-id': shown })
-        return
-      case 'remove':
-        log.info('removed member', {
-          ...fields,
-          'removed-remote-peer-id': shown,
-          'removed-remote-peer-urls': urls,
-          'removed-remote-peer-is-learner': isLearner,
-        })
-        if (isSelf) inbox.removedFromCluster()
-        if (isPeer) network.removePeer(id)
-        return
-      default:
-        exhaustive(kind)
-    }
-  }
-
-  #setConfState(confState: ConfState, isNew: boolean): void {
-    this.#options.current.setConfState(confState)
-    if (isNew)
-      this.#options.current.state.backend.rows.putMeta('confState', encodeConfState(confState))
-  }
-
-  #idFields(): Readonly<Record<string, string>> {
-    const { clusterId, id } = this.#options
-    return { 'cluster-id': clusterId.toString(16), 'local-member-id': id.toString(16) }
   }
 }
