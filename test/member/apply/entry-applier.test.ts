@@ -10,7 +10,9 @@ import { optionsWith } from '../options-with.js'
 
 const STORED = 5
 
-function applierOver() {
+/** The state machine needs `sliceCount` calls for its first request. */
+function applierOver(sliceCount = 1) {
+  let slicesLeft = sliceCount
   const applied: string[] = []
   const replayed: string[] = []
   const reached: number[] = []
@@ -23,6 +25,7 @@ function applierOver() {
   }
   const machine = {
     apply: ({ request }: { request: PutRequest }) => {
+      if (--slicesLeft > 0) return undefined
       applied.push(new TextDecoder().decode(request.key))
       return { outcome: { kind: 'applied' }, events: [], isOverQuota: false }
     },
@@ -35,7 +38,7 @@ function applierOver() {
     clock: { monotonicMs: () => 0 },
     proposals: { has: () => false, ofPayload: nothing, settle: nothing },
     plainPasswords: { hashed: (opened) => opened },
-    reactions: { onV3Applied: nothing },
+    reactions: { onV3Applied: nothing, onV3Slice: nothing },
     times: { applied: nothing },
     current: { state: { backend, machine, store: { currentRevision: 1 } } as never },
   })
@@ -55,6 +58,14 @@ test('entries up to the consistent index are skipped, and later ones are applied
   expect(applied).toEqual([`at ${STORED + 1}`, `at ${STORED + 2}`])
   expect(replayed).toEqual([])
   expect(reached).toEqual([STORED + 1, STORED + 2])
+})
+
+test('an entry reaches the consistent index with its last slice, so a crash cannot skip its rest', () => {
+  const { applier, applied, reached } = applierOver(3)
+  const entry = putAt(STORED + 1)
+  expect([applier.apply(entry), applier.apply(entry), reached]).toEqual([false, false, []])
+  expect([applier.apply(entry), reached]).toEqual([true, [STORED + 1]])
+  expect(applied).toEqual([`at ${STORED + 1}`])
 })
 
 test('a cluster entry at or below the consistent index is replayed', () => {
