@@ -22,8 +22,8 @@ export interface TreeCopy {
 }
 
 /**
- * Every change of the tree also advances the copy by one step. That bounds the old state, and closes
- * the view even if nobody asks for the copy.
+ * Every change of the tree also advances the copy by one step. That bounds the old state, and
+ * closes the view even if nobody asks for the copy.
  */
 export class TreeCopier {
   readonly #view: FrozenView
