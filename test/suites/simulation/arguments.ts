@@ -12,6 +12,7 @@ Exits with 1 if a run fails or --nightly misses a coverage goal, and with 2 for 
   --nightly           run 200 fixed seeds with all faults enabled, and check their coverage
   --everything        enable all faults, as --nightly does, for any seed
   --lifecycle         give every seed a lifecycle run, and skip its main run
+  --locks             give every seed a lock run instead of its main run; its operations are lock cycles
   --options FILE      read the options of the run from a JSON file, instead of drawing them from the seed
   --seconds S         inject faults for S virtual seconds, instead of the duration that the seed draws
   --without NAME      disable a fault, a workload, a buggify site or a simulated component; can be repeated
@@ -45,6 +46,7 @@ export interface Arguments {
   readonly isNightly: boolean
   readonly isEverything: boolean
   readonly isLifecycleOnly: boolean
+  readonly isLockRun: boolean
   readonly seeksKnownBugs: boolean
   readonly isGeneral: boolean
   readonly wantsHelp: boolean
@@ -63,6 +65,8 @@ export function parseArguments(given: readonly string[]): Arguments {
     )
   if (values.options !== undefined && (values.everything || values.nightly))
     throw new UsageError('--options and --everything or --nightly exclude each other')
+  if (values.locks && (values.everything || values.nightly || values.lifecycle))
+    throw new UsageError('--locks excludes --everything, --nightly and --lifecycle')
   if (values.bug !== undefined && !values['known-bugs'])
     throw new UsageError('--bug needs --known-bugs')
   if (values.general && !values['known-bugs']) throw new UsageError('--general needs --known-bugs')
@@ -82,6 +86,7 @@ export function parseArguments(given: readonly string[]): Arguments {
     isNightly: values.nightly,
     isEverything: values.everything,
     isLifecycleOnly: values.lifecycle,
+    isLockRun: values.locks,
     seeksKnownBugs: values['known-bugs'],
     isGeneral: values.general,
     wantsHelp: values.help,
@@ -108,6 +113,7 @@ function parsed(given: readonly string[]) {
         nightly: SWITCH,
         everything: SWITCH,
         lifecycle: SWITCH,
+        locks: SWITCH,
         'known-bugs': SWITCH,
         general: SWITCH,
         help: { ...SWITCH, short: 'h' },

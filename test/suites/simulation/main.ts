@@ -4,6 +4,7 @@ import { type Arguments, parseArguments, USAGE, UsageError } from './arguments.j
 import { everything, NIGHTLY_SEEDS, unhit } from './coverage.js'
 import { searchKnownBugs } from './known-bugs/search.js'
 import { drawLifecycle } from './lifecycle/lifecycle-options.js'
+import { drawLockRun } from './locks/lock-options.js'
 import { completed, type SimulationOptions, swarm } from './options.js'
 import { reportFailure } from './report/failure-report.js'
 import { namesIn, shrink, without } from './report/shrink.js'
@@ -51,7 +52,8 @@ function report(result: RunResult, options: SimulationOptions, tookMs: number): 
 
 /** The run's options, from a file or drawn from the seed, minus those that `--without` names. */
 function optionsOf(seed: number): SimulationOptions {
-  const swarmed = given.isEverything || given.isNightly ? everything(seed) : swarm(seed)
+  const draw = given.isEverything || given.isNightly ? everything : swarm
+  const swarmed = given.isLockRun ? drawLockRun(seed) : draw(seed)
   const drawn =
     given.options === undefined
       ? swarmed
@@ -145,6 +147,7 @@ if (isMany) {
     failures,
     virtualHours: Number((virtualSeconds / 3600).toFixed(2)),
     realSeconds: Number(realSeconds.toFixed(1)),
+    operations,
     operationsPerSecond: Number((operations / virtualSeconds).toFixed(1)),
     speed: Math.round((virtualSeconds * 1_000_000) / (total.user + total.system)),
     speedByMembers: Object.fromEntries(

@@ -35,6 +35,8 @@ export interface SimulationOptions {
   readonly lists?: ListOptions | undefined
   /** A run of `--join` and the startup repairs, before the main run; absent = none. */
   readonly lifecycle?: LifecycleOptions | undefined
+  /** Replaces the whole run with a lock run; absent = none. */
+  readonly locks?: LockOptions | undefined
   /** Absent = the production values. */
   readonly thresholds?: Thresholds
   readonly workload: Readonly<Record<WorkKind, number>>
@@ -72,6 +74,21 @@ export interface SimulationOptions {
   readonly faultMeanMs: number
   /** How often each fault is drawn; 0 = never in this run. */
   readonly faults: Readonly<Record<FaultKind, number>>
+}
+
+/** What a lock run adds to the options of a run. */
+export interface LockOptions {
+  /** The number of locks. Each also serves as an election. */
+  readonly nameCount: number
+  /** The number of leases at a time. With fewer leases than clients, clients share them. */
+  readonly leaseCount: number
+  readonly ttlSeconds: number
+  /** How long a client waits for a response before it cancels the call, mean. */
+  readonly timeoutMeanMs: number
+  /** Chance that a request or its cancellation is delayed for longer than a timeout. */
+  readonly latePerMille: number
+  /** Mean interval between graceful shutdowns; 0 = none. */
+  readonly stopMeanMs: number
 }
 
 export interface PressureOptions {

@@ -30,6 +30,7 @@ import { replayCheck } from './linearizability/replay-check.js'
 import { checkV2, compareV2 } from './linearizability/v2-check.js'
 import { checkV2Watches } from './linearizability/v2-watch-check.js'
 import { searchCheck } from './linearizability/windows.js'
+import { LockRun } from './locks/lock-run.js'
 import { compareHashes, Nemesis } from './nemesis.js'
 import type { NodeAdapter, SimulatedNode } from './node.js'
 import { COMPACTION_WORK, type SimulationOptions, swarm } from './options.js'
@@ -463,6 +464,8 @@ export class Simulation {
 /** The lifecycle run, if the seed has one, and then the main run. Each has its own world. */
 async function runBoth(given: RunOptions): Promise<RunResult> {
   const { seed, sink, adapters = [], options = swarm(seed) } = given
+  if (options.locks !== undefined)
+    return new LockRun(new World(seed, sink), options, options.locks).run(seed)
   if (options.lifecycle === undefined) return new Simulation({ ...given, options }).run()
   const world = new World(seed, sink)
   await new LifecycleRun(world, options, options.lifecycle, adapters).run()

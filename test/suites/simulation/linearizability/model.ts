@@ -288,8 +288,9 @@ export class Model {
     return `txn${succeeded ? '+' : '-'}(${responses.join(',')})`
   }
 
-  #holds({ target, result, key, modRevision, version, value }: Compare): boolean {
+  #holds({ target, result, key, createRevision, modRevision, version, value }: Compare): boolean {
     const kv = this.#now(latin1FromBytes(key))
+    if (target === 'CREATE') return compares(result, kv?.create ?? 0, createRevision ?? 0)
     if (target === 'MOD') return compares(result, kv?.mod ?? 0, modRevision ?? 0)
     if (target === 'VERSION') return compares(result, kv?.version ?? 0, version ?? 0)
     if (kv === undefined || value === undefined) return false
