@@ -1,4 +1,5 @@
 /** The clients' part of a graceful shutdown of a member or a gRPC proxy. */
+import type { QueuedCalls } from '../../api/v3/concurrency/queued-calls.js'
 import { goDuration } from '../../base/format/go-duration.js'
 import type { MemoryChannel } from '../../net/grpc/memory-channel.js'
 import { CALLS_GRACE_MS, type GrpcServer } from '../../net/grpc/server.js'
@@ -51,6 +52,24 @@ export async function drainCalls(
   log.warn('calls are still in flight after the grace period; shutting down', {
     'grace-period': goDuration(CALLS_GRACE_MS),
   })
+}
+
+/**
+ * Fails the waiting Lock and Campaign calls, and waits until they have deleted their keys. Gives up
+ * once the member has applied no entry for `idleMs`, or after the grace period.
+ */
+export async function endQueuedCalls(
+  calls: Pick<QueuedCalls, 'isEmpty' | 'stop'>,
+  appliedIndex: () => number,
+  idleMs: number,
+): Promise<void> {
+  calls.stop()
+  let progress = { index: appliedIndex(), atMs: monotonicMs() }
+  const isBusy = (): boolean => {
+    if (appliedIndex() !== progress.index) progress = { index: appliedIndex(), atMs: monotonicMs() }
+    return !calls.isEmpty && monotonicMs() - progress.atMs < idleMs
+  }
+  await waitWhile(isBusy, Math.max(CALLS_GRACE_MS, idleMs))
 }
 
 /**
