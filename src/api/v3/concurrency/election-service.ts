@@ -45,9 +45,7 @@ async function campaign(
 ): Promise<Partial<pb.CampaignResponse>> {
   const lease = await calls.leaseOf(given)
   const queueKey = await enqueue(calls, name, lease, value)
-  const { key, created, header, earlierValue } = queueKey
-  if (earlierValue !== undefined && Buffer.compare(earlierValue, value) !== 0)
-    await proclaim(calls, queueKey, { value, lease })
+  const { key, created, header } = queueKey
   // A caller that lost its key while it waited does not lead; etcd reports that it won.
   if ((await waitUntilFirst(calls, name, queueKey)) === undefined) return throwUnknown(NOT_LEADER)
   return { header, leader: { name, key, rev: created, lease } }

@@ -1,6 +1,10 @@
 /**
  * The queue behind locks and elections, as etcd's clients build it: one key per lease below
  * `name/`. The oldest key holds the lock or leads; each other key waits for its predecessors.
+ *
+ * A client that gives up a call and retries it has several calls for one key, which may run in any
+ * order. A failed call therefore deletes the key only if no other call has written it since, and a
+ * call succeeds only if its own write is the last one.
  */
 
 import { bytesFromLatin1, latin1FromBytes } from '../../../base/bytes/latin1.js'
@@ -18,10 +22,11 @@ export interface QueueKey {
 /** A queue key, and the state of the queue when it was enqueued. */
 interface EnqueuedKey extends QueueKey {
   readonly header: rpc.ResponseHeader | undefined
-  /** The revision at which this call wrote the key; undefined if it found its key first in line. */
-  readonly written: Revision | undefined
-  /** The key's value, if this call did not write the key. */
-  readonly earlierValue: Uint8Array | undefined
+  readonly lease: LeaseId
+  /** The value that this call sets; undefined = it keeps the value of an existing key. */
+  readonly value: Uint8Array | undefined
+  /** The revision at which this call wrote the key. */
+  readonly written: Revision
   readonly isFirst: boolean
 }
 
@@ -45,10 +50,7 @@ export const firstOf = (name: Uint8Array): rpc.RangeRequest =>
 export const isSameKey = ({ key, created }: QueueKey): rpc.Compare =>
   rpc.Compare.create({ key, target: 'CREATE', result: 'EQUAL', createRevision: created })
 
-/**
- * Creates the lease's key in a queue, or finds its existing key. An existing key that has to wait
- * is written again, so that an earlier call, which its caller has given up, does not delete it.
- */
+/** Creates the lease's key in a queue, or adopts its existing key. */
 export async function enqueue(
   calls: DelegatedCalls,
   name: Uint8Array,
@@ -58,42 +60,64 @@ export async function enqueue(
   const key = bytesFromLatin1(`${latin1FromBytes(name)}/${lease.toString(16)}`)
   const put = rpc.RequestOp.create({ requestPut: rpc.PutRequest.create({ key, value, lease }) })
   const get = rpc.RequestOp.create({ requestRange: rpc.RangeRequest.create({ key }) })
-  const first = rpc.RequestOp.create({ requestRange: firstOf(name) })
-  const { succeeded, header, responses } = await calls.txnToCompletion({
+  const response = await calls.txnToCompletion({
     compare: [isSameKey({ key, created: revision(0) })],
-    success: [put, first],
-    failure: [get, first],
+    success: [put, rpc.RequestOp.create({ requestRange: firstOf(name) })],
+    failure: [get],
   })
-  const earlier = succeeded ? undefined : responses[0]?.responseRange?.kvs[0]
-  const created = earlier?.createRevision ?? header?.revision ?? revision(0)
-  const isFirst = responses[1]?.responseRange?.kvs[0]?.createRevision === created
-  const found = { key, created, header, isFirst, earlierValue: undefined }
-  if (earlier === undefined) return { ...found, written: created }
-  if (isFirst) return { ...found, written: undefined, earlierValue: earlier.value }
-  const requestPut = rpc.PutRequest.create({ key, value: value ?? earlier.value, lease })
-  const success = [rpc.RequestOp.create({ requestPut })]
-  const rewrite = await calls.detachedTxn({ compare: [isSameKey(found)], success })
-  if (rewrite.succeeded) return { ...found, written: rewrite.header?.revision ?? created }
-  return enqueue(calls, name, lease, value)
+  const earlier = response.succeeded ? undefined : response.responses[0]?.responseRange?.kvs[0]
+  const created = earlier?.createRevision ?? response.header?.revision ?? revision(0)
+  const wanted = { key, created, lease, value }
+  if (earlier === undefined) return enqueuedBy(response, wanted)
+  // The write is a second request, so that a call whose client has left meanwhile skips it.
+  return (await adopt(calls, name, wanted)) ?? enqueue(calls, name, lease, value)
+}
+
+type WantedKey = Pick<EnqueuedKey, 'key' | 'created' | 'lease' | 'value'>
+
+/** Writes an existing key, so that no other call deletes it. Undefined if the key is gone. */
+async function adopt(
+  calls: DelegatedCalls,
+  name: Uint8Array,
+  wanted: WantedKey,
+): Promise<EnqueuedKey | undefined> {
+  const { key, lease, value } = wanted
+  const requestPut = rpc.PutRequest.create({ key, lease, value, ignoreValue: value === undefined })
+  const response = await calls.txnToCompletion({
+    compare: [isSameKey(wanted)],
+    success: [
+      rpc.RequestOp.create({ requestPut }),
+      rpc.RequestOp.create({ requestRange: firstOf(name) }),
+    ],
+  })
+  return response.succeeded ? enqueuedBy(response, wanted) : undefined
+}
+
+/** The result of a transaction that has put the key, and then read the oldest key. */
+function enqueuedBy({ header, responses }: rpc.TxnResponse, wanted: WantedKey): EnqueuedKey {
+  const isFirst = responses[1]?.responseRange?.kvs[0]?.createRevision === wanted.created
+  return { ...wanted, header, written: header?.revision ?? wanted.created, isFirst }
 }
 
 /**
- * Waits until the key is the oldest. On cancellation or error, deletes the key, unless a later call
- * has written it. Resolves to `undefined` if the key was lost in the meantime, for example because
- * its lease expired.
+ * Waits until the key is the oldest. On cancellation or error, deletes the key, unless another call
+ * may have returned it. Resolves to `undefined` if the key was lost in the meantime, for example
+ * because its lease expired.
  */
 export async function waitUntilFirst(
   calls: DelegatedCalls,
   name: Uint8Array,
   queueKey: EnqueuedKey,
 ): Promise<{ readonly header: rpc.ResponseHeader | undefined } | undefined> {
-  const { key, written } = queueKey
-  // A caller that left while its key was being put leaves no key behind.
-  if (written === undefined || (queueKey.isFirst && !calls.isCancelled)) return queueKey
+  const { key, created, written, isFirst } = queueKey
+  // A caller that left while its key was being created leaves no key behind. An adopted key that is
+  // first stays, because its caller may hold the lock through another call.
+  if (isFirst && (written !== created || !calls.isCancelled)) return queueKey
   try {
-    await waitForEarlier(calls, name, queueKey.created)
+    await waitForEarlier(calls, name, created)
     const { header, kvs } = await calls.range({ key })
-    return kvs[0]?.createRevision === queueKey.created ? { header } : undefined
+    if (kvs[0]?.createRevision !== created) return undefined
+    return kvs[0].modRevision === written ? { header } : await adopt(calls, name, queueKey)
   } catch (error) {
     const isOwn = rpc.Compare.create({ key, target: 'MOD', result: 'EQUAL', modRevision: written })
     // If this fails for lack of a leader, the key stays until its lease expires.

@@ -12,6 +12,7 @@ import { called, type LocalMember, startLocalMember } from '../local-member.js'
 const bytes = (text: string): Uint8Array => new TextEncoder().encode(text)
 const text = (value: Uint8Array | undefined): string => new TextDecoder().decode(value)
 const RANGE = called('KV/Range', rpc.RangeRequest, rpc.RangeResponse)
+const PUT = called('KV/Put', rpc.PutRequest, rpc.PutResponse)
 const COMPACT = called('KV/Compact', rpc.CompactionRequest, rpc.CompactionResponse)
 const GRANT = called('Lease/LeaseGrant', rpc.LeaseGrantRequest, rpc.LeaseGrantResponse)
 const REVOKE = called('Lease/LeaseRevoke', rpc.LeaseRevokeRequest, rpc.LeaseRevokeResponse)
@@ -105,6 +106,22 @@ test('a waiter that has retried keeps its key when its first call ends', async (
   await grant()
   await local.channel.unary(UNLOCK, { key: held.key })
   expect((await retried).leader?.rev).toBe(createRevision)
+})
+
+test('a call that acquires a key makes the last write to it, and keeps its value', async () => {
+  const lease = await grant()
+  const own = async () =>
+    (await local.channel.unary(RANGE, { key: bytes(`w/${lease.toString(16)}`) })).kvs[0]
+  const held = await lock('w', await grant())
+  const waiting = campaign('w', lease, 'v')
+  await hasKeys('w', 2)
+  // This write stands for an abandoned call that has adopted the key, and may still delete it.
+  await local.channel.unary(PUT, { key: bytes(`w/${lease.toString(16)}`), lease })
+  await local.channel.unary(UNLOCK, { key: held.key })
+  await waiting
+  expect(await own()).toMatchObject({ version: 3 })
+  await lock('w', lease)
+  expect([(await own())?.version, text((await own())?.value)]).toEqual([4, 'v'])
 })
 
 test('a waiter whose lease is revoked gets neither the lock nor the leadership', async () => {
