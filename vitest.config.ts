@@ -66,14 +66,28 @@ const otherSuites = [
 
 const ALONE = 'test/**/*.alone.test.ts'
 
-/** Tests that start many whole members in their own process. They would take `npm test` past two minutes. */
+/**
+ * Tests that start whole members in their own process, or use sockets and data directories. They would take `npm test` past
+ * two minutes. `!(…)` leaves the pure tests among them to `unit`.
+ */
 const INTEGRATION = [
-  'test/backup/**/*.test.ts',
+  'test/backup/**/!(clock-steps|retention|timelines).test.ts',
   'test/cmd/etcdctl/doctor*.test.ts',
-  'test/cmd/etcdutl/**/*.test.ts',
+  'test/cmd/etcdutl/**/!(etcd-flags|live-keys|migration-plan|offline-store|target-time).test.ts',
   'test/config/every-flag/**/*.test.ts',
-  'test/proxy/**/*.test.ts',
-  'test/server/**/*.test.ts',
+  'test/proxy/{grpc,tcp,v2}/!(*-settings|endpoint-director).test.ts',
+  'test/proxy/grpc/upstream/{large-responses,upstream}.test.ts',
+  'test/server/!(slow-call-log).test.ts',
+  'test/server/{auth,datadir,listeners,tls}/*.test.ts',
+  'test/server/bootstrap/!(bootstrap-guard|forced-learner|foreign-directory|initial-peers|publish-member).test.ts',
+  'test/server/client-port/!(tenant-metrics-access|thread-setup).test.ts',
+  'test/server/maintenance/nospace-disarmer.test.ts',
+  'test/server/memory/replaced-state.test.ts',
+  'test/server/overview/member-overview.test.ts',
+  'test/server/peer-port/!(forwarded-ttls).test.ts',
+  'test/server/recovery/!(inspect-wal|plan).test.ts',
+  'test/server/startup/!(before-serving|log-fields).test.ts',
+  'test/server/workers/!(frame-link|relayed-chunks|thread-count).test.ts',
 ]
 
 /** The slowest unit tests. With them, `npm test` would take more than two minutes on two slow cores. */
