@@ -6,6 +6,8 @@
  * describes. A runbook starts from the cluster that docs/operate/production.md sets up. Any other
  * page runs in one shell and an empty directory.
  *
+ * With SAMPLE_CASES=true and no pages, as in CI, the test seed chooses a few of the runbooks.
+ *
  * Needs git, the npm registry, /usr/bin/etcd, curl and openssl; for runbooks, also root and iproute2.
  */
 import { spawn, spawnSync } from 'node:child_process'
@@ -21,6 +23,7 @@ import {
 } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join, resolve } from 'node:path'
+import { testSeed } from '../../test/support/test-seed.mjs'
 import { parseCommandLine } from '../lib/command-line.mjs'
 import { readPages } from './docs/directions.mjs'
 import { runRunbook } from './docs/runbook.mjs'
@@ -29,6 +32,7 @@ const root = resolve(import.meta.dirname, '../..')
 const LIMIT_MS = 240_000
 /** Lines printed from each log of a failed session. They show why a member did not respond. */
 const LOG_LINES = 15
+const SAMPLED_RUNBOOKS = 3
 
 const PAGES = readPages()
 const SESSIONS = PAGES.filter(({ steps }) => steps === undefined)
@@ -118,6 +122,11 @@ const { pages: wanted = [], local } = parseCommandLine({
 })
 const isWanted = (page) => wanted.length === 0 || wanted.includes(page)
 
+function sampleOf(runbooks) {
+  if (process.env.SAMPLE_CASES !== 'true' || wanted.length > 0) return runbooks
+  return runbooks.filter((_, at) => (at + testSeed()) % runbooks.length < SAMPLED_RUNBOOKS)
+}
+
 function report(page, found) {
   process.stdout.write(`${page}: ${found.length === 0 ? 'as written' : 'FAILED'}\n`)
   for (const failure of found) process.stdout.write(`${failure}\n`)
@@ -156,8 +165,8 @@ try {
   if (local) linkCheckout(folder)
   else buildCleanClone(folder)
   // Every runbook starts with the setup, so that page runs by itself only on request.
-  const queue = RUNBOOKS.filter(({ page }) =>
-    page === PRODUCTION ? wanted.includes(page) : isWanted(page),
+  const queue = sampleOf(
+    RUNBOOKS.filter(({ page }) => (page === PRODUCTION ? wanted.includes(page) : isWanted(page))),
   )
   const drain = () => runRunbooks(queue, local ? root : folder)
   // Runbooks have their own network, and mostly wait, so three pages run at a time.

@@ -16,7 +16,7 @@ import { downloadPackage } from './download-package.mjs'
 
 /** The newest LTS release. The package `node-linux-ARCH` on npm contains the official build. */
 export const NODE_VERSION = '26.15.1'
-/** The oldest release that `engines` in package.json allows. CI tests both releases. */
+/** The oldest release that `engines` in package.json allows. CI runs `npm test` on it. */
 export const OLDEST_NODE_VERSION = '20.19.0'
 /** From `npm view node-linux-ARCH@VERSION dist.integrity`. */
 const INTEGRITY = {

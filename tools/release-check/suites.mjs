@@ -30,6 +30,16 @@ const SLOW_INTEROP = readFileSync(
 ).replace(/\s+/g, ' ')
 /** CI runs only one case of each. */
 const LONG_INTEROP = 'cluster/downgrade-abandoned storage/export-survivor'
+/** The files of which CI runs a sample of the cases. The suite `shutdown` has the excluded one. */
+const SAMPLED_INTEROP = `$(grep -rlF 'sampled(' test/suites/interop --include='*.test.ts' --exclude-dir=graceful-shutdown)`
+/** The newest release of each line between the oldest and the image's, and one that discards the intermediate CAs of clients. */
+const TLS_NODES = '22 24 24.21.0'
+const TLS_TESTS = '--project slow test/platform/tls test/net/peer/peer-tls.test.ts'
+/** These cover the code that uses private APIs of Node.js: HTTP/2, HTTP/1.1 and TLS. */
+const PRIVATE_API_INTEROP =
+  'test/suites/interop/{api/h2spec,api/watch-session,auth/tls-http-endpoints}.test.ts'
+const OTHER_NODES = '.tmp/node-versions'
+const onNode = (name, command) => `PATH="$PWD/${OTHER_NODES}/${name}/bin:$PATH" ${command}`
 const BUILD_RELEASES = 'test/suites/external/released.sh .tmp/gobin'
 /** Linux divides CPU time among sessions first, so `nice` alone would leave a suite half of it. */
 const LOW_PRIORITY = 'echo 19 2>/dev/null >/proc/self/autogroup; nice -n 19'
@@ -62,7 +72,7 @@ const CGROUP_V2 = '/sys/fs/cgroup/cgroup.subtree_control'
 const MEMORY_CGROUP = ['root', existsSync(CGROUP_V2) ? CGROUP_V2 : '/sys/fs/cgroup/memory']
 const CONTAINERS = ['root', 'podman', 'runc', 'iptables', 'mmdebstrap']
 
-/** Together, they must fit into three hours. */
+/** Together, they take about four hours. */
 const STANDARD = [
   {
     name: 'e2e',
@@ -180,7 +190,7 @@ const STANDARD = [
   },
   {
     name: 'upgrades',
-    minutes: 8,
+    minutes: 5,
     files: ['test/suites/release/', 'docs/reference/', 'docs/man/', ...RELEASE_FILES],
     needs: ETCD,
     command: `${BUILD_RELEASES} && ${vitest('release')}`,
@@ -235,6 +245,46 @@ const STANDARD = [
     needs: ['wine', 'wineserver', 'ld', 'git'],
     command: vitest('packaging', 'test/suites/packaging/windows.test.ts'),
   },
+  {
+    name: 'full-restarts',
+    minutes: 20,
+    files: ['test/suites/memory/restart-when-full'],
+    needs: MEMORY_CGROUP,
+    command: `export MEMORY_CGROUP=required FULL_PADDING=0
+      FULL_MEBIBYTES=512 FULL_SHAPES=all ${fullRestarts} &&
+      FULL_MEBIBYTES=1024 FULL_SHAPES=leased ${fullRestarts}`,
+  },
+  {
+    name: 'browsers',
+    minutes: 10,
+    files: ['test/suites/browsers/'],
+    needs: ['etcdctl', 'chromium', 'firefox-esr', 'WebKitWebDriver', 'Xvfb'],
+    command: vitest('browsers'),
+  },
+  {
+    name: 'sampled-interop',
+    minutes: 20,
+    files: INTEROP_FILES,
+    needs: INTEROP_PROGRAMS,
+    command: `INTEROP_WORKERS=\${INTEROP_WORKERS:-2} ${vitest('interop', SAMPLED_INTEROP)}`,
+  },
+  {
+    name: 'manual',
+    minutes: 8,
+    files: ['README.md', 'docs/', 'examples/', 'tools/check/docs/', 'tools/check/run-docs.mjs'],
+    needs: ['root', 'git', 'ip', 'curl', 'openssl', '/usr/bin/etcd'],
+    command: 'node tools/check/run-docs.mjs "$@"',
+  },
+  {
+    name: 'node-versions',
+    minutes: 8,
+    files: EVERY_FILE,
+    needs: [...ETCD, 'h2spec'],
+    command: `node tools/ci/install-node.mjs ${OTHER_NODES} ${TLS_NODES} &&
+      for version in ${TLS_NODES}; do ${onNode('$version', vitest('unit', TLS_TESTS))} || exit; done &&
+      ${onNode('oldest', vitest('slow', '--project integration'))} &&
+      ${onNode('oldest', vitest('interop', PRIVATE_API_INTEROP))}`,
+  },
 ]
 
 /** Long variants, and suites for a release that changes what they test. */
@@ -258,15 +308,6 @@ const OPTIONAL = [
     files: ['test/suites/memory/small-memory.test.ts'],
     needs: MEMORY_CGROUP,
     command: memory(10),
-  },
-  {
-    name: 'full-restarts',
-    minutes: 20,
-    files: ['test/suites/memory/restart-when-full'],
-    needs: MEMORY_CGROUP,
-    command: `export MEMORY_CGROUP=required FULL_PADDING=0
-      FULL_MEBIBYTES=512 FULL_SHAPES=all ${fullRestarts} &&
-      FULL_MEBIBYTES=1024 FULL_SHAPES=leased ${fullRestarts}`,
   },
   { name: 'fuzz-long', minutes: 20, files: FUZZ_FILES, command: fuzz(1_000_000) },
   {
@@ -331,13 +372,6 @@ const OPTIONAL = [
     needs: ['etcdutl-3.7'],
     command: `EXAMPLES=all BOLT_FUZZ_RUNS=100000 ${vitest('unit', '--testTimeout=3600000 test/store/bolt/bolt-check.test.ts')} &&
       BOLT_STORES=10000 ${vitest('interop', 'test/suites/interop/storage/bolt-stores.test.ts')}`,
-  },
-  {
-    name: 'browsers',
-    minutes: 10,
-    files: ['test/suites/browsers/'],
-    needs: ['etcdctl', 'chromium', 'firefox-esr', 'WebKitWebDriver', 'Xvfb'],
-    command: vitest('browsers'),
   },
   {
     name: 'packaging',

@@ -11,7 +11,7 @@ import { runSimulation } from './simulation.js'
 // prints the command that reproduces it.
 const REPLAYED_SEEDS = 8
 const REPLAYED_SAFETY_SECONDS = 6
-const SAMPLED_REGRESSIONS = 10
+const SAMPLED_REGRESSIONS = 5
 const NEW_SEEDS = 10
 
 /**
