@@ -5,7 +5,7 @@
 import { isUtf8 } from 'node:buffer'
 import { createHash, X509Certificate } from 'node:crypto'
 import { type Extensions, parseExtensions } from './certificate-extensions.js'
-import { DER, DerValue, take } from './der.js'
+import { DER, DerValue, derChildren, take } from './der.js'
 import { certificatePem } from './pem.js'
 
 /** A parsed certificate. Parsing verifies nothing. */
@@ -84,7 +84,7 @@ export function parseCertificate(raw: Buffer): Certificate {
 }
 
 /** Identifies a CA, also one that has the name of another, or that has been reissued. */
-export const keyDigestOf = ({ publicKey }: Certificate): string =>
+export const keyDigestOf = ({ publicKey }: Pick<Certificate, 'publicKey'>): string =>
   createHash('sha256').update(publicKey).digest('hex')
 
 function parseKey(publicKey: DerValue): Pick<Certificate, 'keyType' | 'rsa'> {
@@ -132,6 +132,20 @@ function commonNameIn(name: DerValue): string {
     if (type?.oid() === COMMON_NAME) commonName = text
   }
   return commonName
+}
+
+/**
+ * The attributes of a name, given without its tag and length. They are equal for names that differ
+ * only in string types, case or spaces. Throws if the name is malformed.
+ */
+export function attributesOf(name: Buffer): string[] {
+  return [...derChildren(name, { start: 0, end: name.length })]
+    .flatMap((set) => [...derChildren(name, set)])
+    .map(({ start, end }) => {
+      const type = DerValue.of(name.subarray(start, end))
+      const value = DerValue.of(name.subarray(start + type.raw.length, end))
+      return `${type.hex}=${(stringOf(value) ?? value.text).toLowerCase().replaceAll(' ', '')}`
+    })
 }
 
 function timeOf(time: DerValue | undefined): number {

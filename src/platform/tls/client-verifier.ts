@@ -32,6 +32,8 @@ interface VerifiedClient {
   readonly certificates: readonly Buffer[]
   /** The subset from which the chain was built. */
   readonly candidates: readonly Buffer[]
+  /** The CAs against which the chain was verified. */
+  readonly trust: Trust
   readonly commonNames: readonly string[]
   readonly firstToExpire: Pick<Certificate, 'notBeforeMs' | 'notAfterMs'>
   readonly summary: Omit<ClientCertificate, 'subject' | 'issuer'>
@@ -49,10 +51,6 @@ export function verifiedClientCertificate(socket: TLSSocket): ClientCertificate 
 /** The common names in a client's verified chain, leaf first; empty if it has none. */
 export const verifiedCommonNames = (socket: TLSSocket): readonly string[] =>
   verifiedClients.get(socket)?.commonNames ?? []
-
-/** The certificates of a verified client that are checked for revocation, in DER. */
-export const verifiedCertificates = (socket: TLSSocket): readonly Buffer[] =>
-  verifiedClients.get(socket)?.certificates ?? []
 
 interface ClientRules extends AllowedNames {
   /** The trusted CAs for the next handshake. */
@@ -102,16 +100,32 @@ export class ClientVerifier {
   }
 
   /**
-   * Why a client that connected at `sinceMs` must be disconnected: a certificate in its chain has
-   * since expired or been revoked, or its CA is no longer trusted.
+   * Returns a check of whether a connected client has been revoked, or its CA removed. Unlike
+   * `reverify`, the check ignores expiry, reads no file and verifies no signature.
    */
-  reverify(socket: TLSSocket, sinceMs: number): string | undefined {
+  distrustCheck(): (socket: TLSSocket) => boolean {
+    const trust = this.#rules.trust()
+    const revocation = this.#rules.revocationList?.currentCheck()
+    return (socket) => {
+      const verified = verifiedClients.get(socket)
+      if (verified === undefined) return false
+      if (revocation?.(verified.certificates) !== undefined) return true
+      const caKey = verified.summary.issuerKeys.at(-1) ?? ''
+      return verified.trust !== trust && !trust.hasKey(caKey, 'client')
+    }
+  }
+
+  /**
+   * Why a connected client must be disconnected: a certificate in its chain has expired or been
+   * revoked, or its CA is no longer trusted.
+   */
+  reverify(socket: TLSSocket): string | undefined {
     const verified = verifiedClients.get(socket)
     if (verified === undefined) return undefined
     const hasExpired = timeProblem(verified.firstToExpire, Date.now()) !== undefined
     const { certificates, candidates } = verified
     const isRevoked = this.#rules.revocationList?.problem(certificates) !== undefined
-    if (!hasExpired && !isRevoked && this.#rules.trust().sinceMs <= sinceMs) return undefined
+    if (!hasExpired && !isRevoked && this.#rules.trust() === verified.trust) return undefined
     const failure = this.#verifyChain(socket, certificates, candidates)
     return failure && this.#verifyChain(socket, presentedChain(socket)) && failure.reason
   }
@@ -133,7 +147,8 @@ export class ClientVerifier {
     certificates: readonly Buffer[],
     candidates = certificates,
   ): VerificationFailure | undefined {
-    const anchors = this.#rules.trust().parsed
+    const trust = this.#rules.trust()
+    const anchors = trust.parsed
     const outcome = verifyPath(candidates, { anchors, usage: 'client', nowMs: Date.now() })
     if (outcome.kind !== 'valid') return { reason: outcome.reason, alert: ALERTS[outcome.kind] }
     const reason = this.#rules.revocationList?.problem(certificates)
@@ -147,6 +162,7 @@ export class ClientVerifier {
     verifiedClients.set(socket, {
       certificates,
       candidates,
+      trust,
       commonNames,
       firstToExpire: { notBeforeMs, notAfterMs },
       summary: {

@@ -1,5 +1,6 @@
 import { type ConnectionOptions, connect, type TLSSocket } from 'node:tls'
 import { decodePem } from '../fs/text-file.js'
+import { keyDigestOf } from './certificate.js'
 import { unusableCertificates } from './certificate-file.js'
 import { verifyPath } from './certificate-path.js'
 import { UNVERIFIED_CODE } from './handshake-error.js'
@@ -25,7 +26,7 @@ let lastTrust: Trust | undefined
 
 function trustOf(ca: ConnectionOptions['ca']): Trust {
   const pem = [ca ?? systemCas()].flat().map(decodePem).join('\n')
-  if (lastTrust?.pem !== pem) lastTrust = new Trust(pem, 0)
+  if (lastTrust?.pem !== pem) lastTrust = new Trust(pem)
   return lastTrust
 }
 
@@ -45,6 +46,14 @@ function unusableCaHint({ pem, parsed }: Trust): string {
   return ` (the CA ${ca.subject || `on line ${ca.line}`} cannot be used: ${ca.reason})`
 }
 
+const serverAnchors = new WeakMap<TLSSocket, Buffer>()
+
+/** The `keyDigestOf` the trusted CA of a server; undefined if the server was not verified. */
+export function serverCaKey(socket: TLSSocket): string | undefined {
+  const publicKey = serverAnchors.get(socket)
+  return publicKey && keyDigestOf({ publicKey })
+}
+
 /** Why the server is rejected, in Go's wording, or `undefined`. */
 function serverProblem(socket: TLSSocket, options: ConnectionOptions): string | undefined {
   const leaf = socket.getPeerCertificate()
@@ -54,6 +63,8 @@ function serverProblem(socket: TLSSocket, options: ConnectionOptions): string | 
   const linked = verifyPath(linkedChain(socket), path)
   const outcome = linked.kind === 'valid' ? linked : verifyPath(presentedChain(socket), path)
   if (outcome.kind !== 'valid') return outcome.reason + unusableCaHint(trust)
+  const anchor = outcome.chain.at(-1)
+  if (anchor !== undefined) serverAnchors.set(socket, anchor.publicKey)
   const checkName = options.checkServerIdentity ?? serverNameProblem
   return checkName(options.servername || options.host || 'localhost', leaf)?.message
 }

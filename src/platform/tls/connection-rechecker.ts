@@ -1,13 +1,15 @@
 import type { TLSSocket } from 'node:tls'
 import { setInterval } from '../timers.js'
 
-/** Checks a connection that was opened at `sinceMs`, and may close it. */
-type Check = (socket: TLSSocket, sinceMs: number) => void
+/** How often open connections are compared with the trusted CAs and the revocation lists, ms. */
+export const TRUST_CHECK_INTERVAL_MS = 30_000
+
+/** Checks a connection, and may close it. */
+type Check = (socket: TLSSocket) => void
 
 /** Runs a periodic check on each open connection. */
 export class ConnectionRechecker {
-  /** When each connection was opened, ms since 1970. */
-  readonly #open = new Map<TLSSocket, number>()
+  readonly #open = new Set<TLSSocket>()
   readonly #intervalMs: number
   readonly #beginPass: () => Check
   #timer: NodeJS.Timeout | undefined
@@ -19,10 +21,10 @@ export class ConnectionRechecker {
   }
 
   add(socket: TLSSocket): void {
-    this.#open.set(socket, Date.now())
+    this.#open.add(socket)
     this.#timer ??= setInterval(() => {
       const check = this.#beginPass()
-      for (const [one, sinceMs] of this.#open) check(one, sinceMs)
+      for (const one of this.#open) check(one)
     }, this.#intervalMs).unref()
     socket.once('close', () => {
       this.#open.delete(socket)

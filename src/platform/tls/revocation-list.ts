@@ -1,47 +1,71 @@
 import { failureText } from '../../base/failure-text.js'
 import type { Log } from '../../ports/log.js'
 import { decodePem } from '../fs/text-file.js'
-import { parseCertificate } from './certificate.js'
+import { attributesOf, type Certificate, parseCertificate } from './certificate.js'
 import { DER, type DerElement, derChildren, derElement, derNext } from './der.js'
 import { type PemBlock, pemBlocks } from './pem.js'
 import { fileStamp, readPath } from './pem-files.js'
 
-/** How often open connections are compared with a revocation list, ms. */
-export const REVOCATION_INTERVAL_MS = 30_000
-
 /** Why one of these certificates (DER) counts as revoked, or `undefined`. */
 export type RevocationCheck = (certificates: readonly Buffer[]) => string | undefined
 
-/** Saves parsing the certificates of all open connections at each check. */
-const knownSerials = new WeakMap<Buffer, string[]>()
+type CertificateId = Pick<Certificate, 'issuer' | 'serial'>
 
-/** A certificate's serial number in hex, without leading zero bytes. None if it is malformed. */
-function serialsOf(der: Buffer): string[] {
+/**
+ * A serial number of this many bytes is random, so no other CA has issued it. It stays revoked
+ * whichever CA has signed the list, as when a new CA takes over the list of its predecessor.
+ */
+const RANDOM_SERIAL_BYTES = 8
+
+/** The entries of one list. */
+interface IssuerList {
+  /** The issuer's name, as `attributesOf` returns it. */
+  readonly issuer: readonly string[]
+  /** In lower-case hex, without leading zero bytes. */
+  readonly serials: ReadonlySet<string>
+}
+
+/**
+ * Whether the list revokes the certificate. Issuers are not compared byte for byte, because Go's
+ * tools encode the name of a list again, and drop the attributes that they do not know.
+ */
+function revokes({ issuer, serials }: IssuerList, certificate: CertificateId): boolean {
+  if (!serials.has(certificate.serial)) return false
+  if (certificate.serial.length >= 2 * RANDOM_SERIAL_BYTES) return true
+  const attributes = attributesOf(Buffer.from(certificate.issuer, 'latin1'))
+  return issuer.every((attribute) => attributes.includes(attribute))
+}
+
+/** Saves parsing the certificates of all open connections at each check. */
+const knownIds = new WeakMap<Buffer, CertificateId>()
+
+/** Undefined if the certificate is malformed. */
+function idOf(der: Buffer): CertificateId | undefined {
   try {
-    const serials = knownSerials.get(der) ?? [parseCertificate(der).serial]
-    knownSerials.set(der, serials)
-    return serials
+    const { issuer, serial } = knownIds.get(der) ?? parseCertificate(der)
+    knownIds.set(der, { issuer, serial })
+    return { issuer, serial }
   } catch {
-    return []
+    return undefined
   }
 }
 
 const checkOf =
-  (revoked: ReadonlySet<string>): RevocationCheck =>
+  (lists: readonly IssuerList[]): RevocationCheck =>
   (certificates) => {
-    const serial = certificates.flatMap(serialsOf).find((one) => revoked.has(one))
-    return serial === undefined ? undefined : `transport: certificate serial ${serial} revoked`
+    const revoked = certificates.map(idOf).find((id) => id && lists.some((one) => revokes(one, id)))
+    return revoked && `transport: certificate serial ${revoked.serial} revoked`
   }
 
 /**
- * A CRL file in DER or PEM, reloaded before each check if it has changed. As in etcd, only
- * serial numbers count: the list's signature and expiry are not checked.
+ * A file of CRLs in DER or PEM, reloaded before each check if it has changed. As in etcd, the
+ * signature and the expiry of a list are not checked.
  */
 export class RevocationList {
   readonly #file: string
   readonly #log: Log | undefined
   #stamp = ''
-  #revoked: ReadonlySet<string> | undefined
+  #revoked: readonly IssuerList[] | undefined
   #isReported = false
 
   constructor(file: string, log?: Log) {
@@ -61,20 +85,21 @@ export class RevocationList {
 
   /** A check against the last good list, for many connections. It does not touch the file. */
   currentCheck(): RevocationCheck {
-    return checkOf(this.currentSerials() ?? new Set())
+    this.#refresh()
+    return checkOf(this.#revoked ?? [])
   }
 
   /** The serial numbers of the last good list; undefined if there has been none. */
-  currentSerials(): ReadonlySet<string> | undefined {
+  currentSerials(): readonly string[] | undefined {
     this.#refresh()
-    return this.#revoked
+    return this.#revoked?.flatMap(({ serials }) => [...serials])
   }
 
   #refresh(): string | undefined {
     try {
       const stamp = fileStamp(this.#file)
       if (stamp === this.#stamp) return undefined
-      this.#revoked = revokedSerials(readPath(this.#file))
+      this.#revoked = parseRevocationLists(readPath(this.#file))
       this.#stamp = stamp
       this.#isReported = false
       return undefined
@@ -94,29 +119,13 @@ export class RevocationList {
 }
 
 /**
- * The serial numbers in a CRL, in lower-case hex. Throws if it is truncated. Time and memory grow
- * with the list: 100,000 entries take less than 0.1 s.
+ * All lists of a file in DER or PEM. Throws if any is truncated or malformed. Time and memory grow
+ * with the file: 100,000 entries take less than 0.1 s.
  */
-export function revokedSerials(bytes: Buffer): ReadonlySet<string> {
-  const text = bytes[0] === DER.sequence ? '' : decodePem(bytes).trimStart()
-  const block = pemBlocks(text).find(({ label }) => label === 'X509 CRL')
-  const der = block === undefined ? bytes : fromPem(block)
-  const list = derElement(der, 0, der.length)
-  if (list.tag !== DER.sequence) throw new Error('x509: malformed crl')
-  if (list.end !== der.length) throw new Error('x509: trailing data after CRL')
-  const serials = new Set<string>()
-  const entries = entriesOf(der, list)
-  if (entries === undefined) return serials
-  for (let at = entries.start; at < entries.end; ) {
-    const entry = derElement(der, at, entries.end)
-    const serial = derElement(der, entry.start, entry.end)
-    if (serial.tag !== DER.integer) throw new Error('x509: malformed crl')
-    let { start } = serial
-    while (start < serial.end && der[start] === 0) start++
-    serials.add(der.toString('hex', start, serial.end))
-    at = entry.end
-  }
-  return serials
+export function parseRevocationLists(bytes: Buffer): readonly IssuerList[] {
+  const text = bytes[0] === DER.sequence ? '' : decodePem(bytes).replace(/^[ \t]+/gm, '')
+  const blocks = pemBlocks(text).filter(({ label }) => label === 'X509 CRL')
+  return (blocks.length === 0 ? [bytes] : blocks.map(fromPem)).flatMap(listsIn)
 }
 
 function fromPem({ isComplete, der }: PemBlock): Buffer {
@@ -125,15 +134,31 @@ function fromPem({ isComplete, der }: PemBlock): Buffer {
   return der
 }
 
-/** The `revokedCertificates` field (RFC 5280 5.1); `undefined` if there is none. */
-function entriesOf(der: Uint8Array, list: DerElement): DerElement | undefined {
+function listsIn(der: Buffer): IssuerList[] {
+  const lists: IssuerList[] = []
+  let at = 0
+  do {
+    if (der[at] !== DER.sequence)
+      throw new Error(at === 0 ? 'x509: malformed crl' : 'x509: trailing data after CRL')
+    const list = derElement(der, at, der.length)
+    lists.push(parseList(der, list))
+    at = list.end
+  } while (at < der.length)
+  return lists
+}
+
+function parseList(der: Buffer, list: DerElement): IssuerList {
   const fields = derChildren(der, derNext(derChildren(der, list), DER.sequence))
-  // Version, algorithm, issuer and one or two times come before them, extensions after.
-  let sequences = 0
-  for (const field of fields) {
-    if (field.tag !== DER.sequence) continue
-    sequences++
-    if (sequences === 3) return field
+  // The version, the times and the extensions have other tags.
+  const [, issuer, entries] = [...fields].filter(({ tag }) => tag === DER.sequence)
+  if (issuer === undefined) throw new Error('x509: malformed crl')
+  const serials = new Set<string>()
+  for (const entry of entries === undefined ? [] : derChildren(der, entries)) {
+    const serial = derElement(der, entry.start, entry.end)
+    if (serial.tag !== DER.integer) throw new Error('x509: malformed crl')
+    let { start } = serial
+    while (start < serial.end && der[start] === 0) start++
+    serials.add(der.toString('hex', start, serial.end))
   }
-  return undefined
+  return { issuer: attributesOf(der.subarray(issuer.start, issuer.end)), serials }
 }

@@ -2,11 +2,10 @@ import type { Socket } from 'node:net'
 import { createServer, type Server, type TLSSocket } from 'node:tls'
 import { failureText } from '../../base/failure-text.js'
 import { setServerContext, underlyingSocket } from '../../runtime/tls-internals.js'
-import { type VerificationFailure, verifiedCertificates } from './client-verifier.js'
-import { ConnectionRechecker } from './connection-rechecker.js'
+import type { VerificationFailure } from './client-verifier.js'
+import { ConnectionRechecker, TRUST_CHECK_INTERVAL_MS } from './connection-rechecker.js'
 import { HandshakeAlerts } from './handshake-alert.js'
 import { handshakeErrorText } from './handshake-error.js'
-import { REVOCATION_INTERVAL_MS } from './revocation-list.js'
 import type { TlsIdentity } from './tls.js'
 
 /** A rejected connection. The server closes the socket. */
@@ -39,29 +38,27 @@ function rejectionOf(socket: TLSSocket, reason: string): Rejection {
 }
 
 /**
- * The periodic checks of open connections: for revocation if there is a list, and of the whole
- * chain if that is configured.
+ * The periodic checks of open connections: for revoked certificates and removed CAs, and of the
+ * whole chain if that is configured.
  */
 function createRecheckers({ identity, onRejected }: SecureServerOptions): ConnectionRechecker[] {
   if (!identity.asksForClientCertificate) return []
-  const reverify = (socket: TLSSocket, sinceMs: number): void => {
-    const reason = identity.reverifyClient(socket, sinceMs)
+  const reverify = (socket: TLSSocket): void => {
+    const reason = identity.reverifyClient(socket)
     if (reason === undefined) return
     onRejected(rejectionOf(socket, reason))
     socket.destroy()
   }
-  const { recheckIntervalMs = 0 } = identity.options
-  const { revocationList } = identity
-  const ofChains =
-    recheckIntervalMs === 0 ? [] : [new ConnectionRechecker(recheckIntervalMs, () => reverify)]
-  if (revocationList === undefined) return ofChains
-  const ofRevocations = new ConnectionRechecker(REVOCATION_INTERVAL_MS, () => {
-    const check = revocationList.currentCheck()
-    return (socket, sinceMs) => {
-      if (check(verifiedCertificates(socket)) !== undefined) reverify(socket, sinceMs)
+  const ofTrust = new ConnectionRechecker(TRUST_CHECK_INTERVAL_MS, () => {
+    const isDistrusted = identity.clientDistrustCheck()
+    return (socket) => {
+      // The client may have another path to a trusted CA.
+      if (isDistrusted(socket)) reverify(socket)
     }
   })
-  return [...ofChains, ofRevocations]
+  const { recheckIntervalMs = 0 } = identity.options
+  if (recheckIntervalMs === 0) return [ofTrust]
+  return [ofTrust, new ConnectionRechecker(recheckIntervalMs, () => reverify)]
 }
 
 type Verify = (socket: TLSSocket) => VerificationFailure | undefined

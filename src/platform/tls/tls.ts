@@ -57,7 +57,7 @@ export interface TlsOptions {
   readonly revocationListFile?: string
   /**
    * How often the certificates of open connections are re-verified, ms. Connections with an expired
-   * or untrusted certificate are closed. Default 0: never, as in etcd.
+   * certificate are closed. Default 0: never, as in etcd.
    */
   readonly recheckIntervalMs?: number
   /** Receives a warning when changed files cannot be loaded. */
@@ -182,9 +182,19 @@ export class TlsIdentity {
     return this.asksForClientCertificate ? this.#verifier.verify(socket) : undefined
   }
 
-  /** Why a client that connected at `sinceMs` must be disconnected, or `undefined`. */
-  reverifyClient(socket: TLSSocket, sinceMs: number): string | undefined {
-    return this.#verifier.reverify(socket, sinceMs)
+  /** Why a connected client must be disconnected, or `undefined`. */
+  reverifyClient(socket: TLSSocket): string | undefined {
+    return this.#verifier.reverify(socket)
+  }
+
+  /** A cheap check, for many connections, of whether a client is revoked or its CA removed. */
+  clientDistrustCheck(): (socket: TLSSocket) => boolean {
+    return this.#verifier.distrustCheck()
+  }
+
+  /** The CAs for the servers that we dial, from the newest good file. */
+  get serverTrust(): Trust {
+    return this.#trust()
   }
 
   /** The options of `connectTls` for one connection, with the newest good pair of files. */

@@ -1,6 +1,7 @@
 import type { X509Certificate } from 'node:crypto'
 import { failureText } from '../../base/failure-text.js'
 import type { Log } from '../../ports/log.js'
+import { keyDigestOf } from './certificate.js'
 import {
   certificateBlocks,
   certificatesIn,
@@ -8,20 +9,18 @@ import {
   unusableCertificates,
   warnOfUnusable,
 } from './certificate-file.js'
-import type { Anchor } from './certificate-path.js'
+import type { Anchor, Usage } from './certificate-path.js'
 import { assertCompletePem, fileStamp, readPem } from './pem-files.js'
 
 /** An immutable set of trusted CAs. A reload creates a new object. */
 export class Trust {
   readonly pem: string
-  /** When the set took effect, ms since 1970. */
-  readonly sinceMs: number
   #anchors: readonly X509Certificate[] | undefined
   #parsed: readonly Anchor[] | undefined
+  #byKey: readonly (readonly [digest: string, anchor: Anchor])[] | undefined
 
-  constructor(pem: string, sinceMs: number) {
+  constructor(pem: string) {
     this.pem = pem
-    this.sinceMs = sinceMs
   }
 
   /** Parsed lazily, because the system's bundle is large. */
@@ -34,6 +33,17 @@ export class Trust {
   get parsed(): readonly Anchor[] {
     this.#parsed ??= parseCertificates(this.pem)
     return this.#parsed
+  }
+
+  /**
+   * Whether a CA with this `keyDigestOf` is trusted for the usage. A CA that is renewed with its
+   * key stays trusted. Cost: linear in the CAs.
+   */
+  hasKey(keyDigest: string, usage: Usage): boolean {
+    this.#byKey ??= this.parsed.map((anchor) => [keyDigestOf(anchor), anchor])
+    return this.#byKey.some(
+      ([digest, { trustedFor }]) => digest === keyDigest && trustedFor.includes(usage),
+    )
   }
 }
 
@@ -50,7 +60,7 @@ export class TrustedCaFile {
     this.#file = file
     this.#log = log
     this.#stamp = fileStamp(file)
-    this.#current = new Trust(readPem(file), 0)
+    this.#current = new Trust(readPem(file))
     this.#warnOfUnusable()
   }
 
@@ -64,7 +74,7 @@ export class TrustedCaFile {
       if (stamp === this.#stamp) return this.#current
       const pem = readPem(this.#file)
       assertCompletePem(this.#file, pem)
-      const next = new Trust(pem, Date.now())
+      const next = new Trust(pem)
       if (next.anchors.length === 0) throw new Error(`${this.#file} has no certificate`)
       if (next.anchors.length < certificateBlocks(pem).length)
         throw new Error(`${this.#file} has a corrupt certificate`)
@@ -110,6 +120,6 @@ export function trustIn(file: string, fallback: () => string, log?: Log | undefi
     const caFile = new TrustedCaFile(file, log)
     return () => caFile.current()
   }
-  const trust = new Trust(fallback(), 0)
+  const trust = new Trust(fallback())
   return () => trust
 }

@@ -55,7 +55,7 @@ import { peerObserver } from '../metrics/server-metrics.js'
 import { createLeaderCalls, createLeasePool } from '../peer-port/leader-calls.js'
 import type { LateDamage } from '../recovery/findings.js'
 import { type Identities, peerDialOptions } from '../tls/identities.js'
-import { connectUnlessRevoked } from '../tls/revoked-servers.js'
+import { connectWhileTrusted } from '../tls/trusted-servers.js'
 import { memberSettingsOf } from './member-settings.js'
 
 /** Timeout of a call to another member, ms. */
@@ -120,7 +120,7 @@ export function callOptions(
     lookup: lookupPeer,
     localAddress: config.peerLocalAddress,
     ...(dialling && { tlsClientOptions: () => ({ ...dialling(), ...named }) }),
-    connectTls: peer?.revocationList ? connectUnlessRevoked(peer.revocationList) : connectTls,
+    connectTls: peer === undefined ? connectTls : connectWhileTrusted(peer),
   }
 }
 

@@ -7,7 +7,7 @@ import { encodingOf, readLines, readPasswordFile } from '../../../src/platform/f
 import { outgoingPem } from '../../../src/platform/tls/outgoing-tls.js'
 import { assertCompletePem } from '../../../src/platform/tls/pem-files.js'
 import { ReloadedPair } from '../../../src/platform/tls/reloaded-pair.js'
-import { revokedSerials } from '../../../src/platform/tls/revocation-list.js'
+import { parseRevocationLists } from '../../../src/platform/tls/revocation-list.js'
 import { selfSignedCertificate } from '../../../src/platform/tls/self-signed.js'
 import { TrustedCaFile } from '../../../src/platform/tls/trusted-cas.js'
 
@@ -52,7 +52,9 @@ describe.each(Object.entries(FORMS))('with %s', (name, form) => {
     expect(bundle.anchors).toHaveLength(2)
     expect(bundle.pem).not.toContain('\ufeff')
     const crl = form(`-----BEGIN X509 CRL-----\n${CRL}\n-----END X509 CRL-----\n`)
-    expect([...revokedSerials(crl)]).toEqual(['07'])
+    expect(parseRevocationLists(Buffer.concat([crl, crl]))).toEqual(
+      Array(2).fill({ issuer: [], serials: new Set(['07']) }),
+    )
   })
 
   test('the first byte shows the encoding, because a pipe may deliver it alone', () => {

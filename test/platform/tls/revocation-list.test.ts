@@ -5,7 +5,7 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { afterAll, beforeAll, expect, test } from 'vitest'
-import { RevocationList, revokedSerials } from '../../../src/platform/tls/revocation-list.js'
+import { parseRevocationLists, RevocationList } from '../../../src/platform/tls/revocation-list.js'
 import { MemoryLog } from '../../api/v2/memory-log.js'
 import { issue } from './issuer.js'
 
@@ -31,16 +31,21 @@ const algorithm = element(0x30, element(0x06, Buffer.from('2a8648ce3d040302', 'h
 const entryOf = (serial: Uint8Array): Buffer => element(0x30, element(2, serial), time)
 
 /** A CRL with these serial numbers (RFC 5280 5.1); its signature is not checked. */
-const listOf = (serials: readonly string[]): Buffer =>
-  listWith(Buffer.concat(serials.map((hex) => entryOf(Buffer.from(hex, 'hex')))))
+const listOf = (serials: readonly string[], issuer?: Buffer): Buffer =>
+  listWith(Buffer.concat(serials.map((hex) => entryOf(Buffer.from(hex, 'hex')))), issuer)
 
-function listWith(entries: Uint8Array): Buffer {
+function listWith(entries: Uint8Array, issuer = element(0x30)): Buffer {
   const revoked = entries.length === 0 ? [] : [element(0x30, entries)]
-  const issuer = element(0x30)
   const version = element(2, Buffer.from([1]))
   const signed = element(0x30, version, algorithm, issuer, time, time, ...revoked, element(0xa0))
   return element(0x30, signed, algorithm, element(3, Buffer.from([0])))
 }
+
+const pemOf = (der: Buffer): string =>
+  `-----BEGIN X509 CRL-----\n${der.toString('base64')}\n-----END X509 CRL-----\n`
+
+const revokedSerials = (file: Buffer): ReadonlySet<string> =>
+  new Set(parseRevocationLists(file).flatMap(({ serials }) => [...serials]))
 
 test('a CRL with 100,000 entries is read completely', () => {
   const first = entryOf(Buffer.from('00100000', 'hex'))
@@ -56,9 +61,46 @@ test('a CRL with 100,000 entries is read completely', () => {
 
 test('an empty CRL and a PEM-encoded one are read', () => {
   expect(revokedSerials(listOf([])).size).toBe(0)
-  const text = listOf(['01', '00ff']).toString('base64')
-  const pem = `-----BEGIN X509 CRL-----\n${text}\n-----END X509 CRL-----\n`
+  const pem = pemOf(listOf(['01', '00ff']))
   expect([...revokedSerials(Buffer.from(pem))]).toEqual(['01', 'ff'])
+})
+
+test('all lists of a file count, and a file whose last list is cut off is rejected', () => {
+  const [first, second] = [listOf(['01']), listOf(['02'])]
+  const indented = pemOf(second).replace(/^(?=.)/gm, '  ')
+  for (const file of [
+    Buffer.concat([first, second]),
+    Buffer.from(pemOf(first) + pemOf(second)),
+    Buffer.from(`${pemOf(first)}\n# The new CA\n${indented}`),
+  ]) {
+    expect([...revokedSerials(file)]).toEqual(['01', '02'])
+    expect(() => revokedSerials(file.subarray(0, -10))).toThrow(Error)
+  }
+})
+
+test("a sequential serial number counts for the list's issuer, and a random one for all", async () => {
+  const [UTF8, PRINTABLE, BMP] = [0x0c, 0x13, 0x1e]
+  const nameOf = (tag: number, text: Buffer): Buffer => {
+    const commonName = element(0x06, Buffer.from('550403', 'hex'))
+    return element(0x30, element(0x31, element(0x30, commonName, element(tag, text))))
+  }
+  const RANDOM = '1122334455667788'
+  const certificates: Buffer[] = []
+  for (const name of ['old', 'new']) {
+    const ca = await issue(name, { authority: true })
+    for (const serial of ['07', RANDOM])
+      certificates.push(new X509Certificate((await issue('app', { serial }, ca)).cert).raw)
+  }
+  const file = join(directory, 'by-issuer')
+  for (const issuer of [
+    nameOf(UTF8, Buffer.from('old')),
+    nameOf(PRINTABLE, Buffer.from('Old ')),
+    nameOf(BMP, Buffer.from('old', 'utf16le').swap16()),
+  ]) {
+    writeFileSync(file, listOf(['07', RANDOM], issuer))
+    const check = new RevocationList(file).currentCheck()
+    expect(certificates.map((der) => check([der]) !== undefined)).toEqual([true, true, false, true])
+  }
 })
 
 test('a truncated CRL, or one with trailing data, is rejected', () => {

@@ -10,10 +10,9 @@ import { fileURLToPath } from 'node:url'
 import { afterAll, afterEach, beforeAll, describe, expect, onTestFinished, test, vi } from 'vitest'
 import { verifiedCommonNames } from '../../../src/platform/tls/client-verifier.js'
 import { connectTls } from '../../../src/platform/tls/connect-tls.js'
-import { RevocationList } from '../../../src/platform/tls/revocation-list.js'
 import { createSecureServer, type Rejection } from '../../../src/platform/tls/secure-server.js'
 import { TlsIdentity, type TlsOptions } from '../../../src/platform/tls/tls.js'
-import { connectUnlessRevoked } from '../../../src/server/tls/revoked-servers.js'
+import { connectWhileTrusted } from '../../../src/server/tls/trusted-servers.js'
 import { MemoryLog } from '../../api/v2/memory-log.js'
 import { configWith } from '../../config/every-flag/from-flags.js'
 import { authority, certificate, integer, pemOf, SHARED_KEY } from './der-certificates.js'
@@ -394,16 +393,63 @@ test('a connection is closed when its certificate expires (--certificate-recheck
   expect(reasons.join()).toContain('x509: certificate has expired')
 })
 
+function useFakeIntervals(): void {
+  vi.useFakeTimers({ toFake: ['setInterval', 'clearInterval', 'Date'] })
+  onTestFinished(() => void vi.useRealTimers())
+}
+
+describe('within a minute of the removal of a CA', () => {
+  test('its clients are disconnected by default, and expired clients of another CA are not', async () => {
+    const trustedCaFile = join(directory, 'rotating.pem')
+    const old = await issue('old', { authority: true })
+    writeFileSync(trustedCaFile, old.cert + root.cert)
+    const sockets: TLSSocket[] = []
+    useFakeIntervals()
+    const port = await listen({ trustedCaFile }, (socket) => sockets.push(socket.resume()))
+    const closed: Promise<string>[] = []
+    for (const ca of [old, root]) {
+      closed.push(greeted(port, shown(await issue('client', {}, ca))))
+      await expect.poll(() => sockets.length).toBe(closed.length)
+    }
+    writeFileSync(trustedCaFile, root.cert)
+    vi.advanceTimersByTime(60_000)
+    expect(rejections[0]?.reason).toContain('unknown authority')
+    vi.setSystemTime(Date.now() + 2 * 24 * 3_600_000)
+    writeFileSync(trustedCaFile, root.cert + intermediate.cert)
+    vi.advanceTimersByTime(60_000)
+    expect(sockets.map(({ destroyed }) => destroyed)).toEqual([true, false])
+    sockets[1]?.end()
+    await Promise.all(closed)
+  })
+
+  test('the connections to its servers are closed', async () => {
+    const port = await listen({ trustedCaFile: '', clientCertAuth: false }, (one) =>
+      one.resume().write('hello'),
+    )
+    const trustedCaFile = join(directory, 'dialing.pem')
+    const next = await issue('next', { authority: true })
+    writeFileSync(trustedCaFile, root.cert)
+    useFakeIntervals()
+    const identity = identityWith({ trustedCaFile })
+    const options = { ...identity.clientOptions(), port, host: '127.0.0.1' }
+    const socket = connectWhileTrusted(identity)(options)
+    await once(socket, 'data')
+    writeFileSync(trustedCaFile, root.cert + next.cert)
+    vi.advanceTimersByTime(60_000)
+    expect(socket.destroyed).toBe(false)
+    writeFileSync(trustedCaFile, next.cert)
+    vi.advanceTimersByTime(60_000)
+    expect(socket.destroyed).toBe(true)
+    expect(String((await once(socket, 'error'))[0])).toContain('was removed')
+  })
+})
+
 describe('within a minute of a revocation', () => {
   async function revoke(...revoked: readonly Issued[]): Promise<string> {
     const file = join(directory, 'changing.crl')
     const serials = revoked.map(({ serial }) => serial)
     writeFileSync(file, await revocationListOf(root, serials))
     return file
-  }
-  function useFakeIntervals(): void {
-    vi.useFakeTimers({ toFake: ['setInterval', 'clearInterval', 'Date'] })
-    onTestFinished(() => void vi.useRealTimers())
   }
 
   test('its clients are disconnected by default, and those with an expired certificate are not', async () => {
@@ -435,7 +481,7 @@ describe('within a minute of a revocation', () => {
       }),
     )
     useFakeIntervals()
-    const connectPeer = connectUnlessRevoked(new RevocationList(await revoke()))
+    const connectPeer = connectWhileTrusted(identityWith({ revocationListFile: await revoke() }))
     const send = async (text: string): Promise<string> => {
       const socket = connectPeer({ port, host: '127.0.0.1', ca: root.cert })
       socket.write(text)
@@ -501,11 +547,13 @@ describe('a client with intermediate CAs', () => {
   })
 
   test.each([
-    ['02', 'SSL alert number 44'],
-    ['03', 'hello'],
-  ])('is revoked only by a certificate that it sends: serial %s', async (serial, response) => {
+    ['02', 'far', 'SSL alert number 44'],
+    ['02', 'top', 'hello'],
+    ['03', 'top', 'hello'],
+  ])('is revoked only by a certificate that it sends: serial %s of %s', async (serial, ca, response) => {
     const revocationListFile = join(directory, 'crl')
-    writeFileSync(revocationListFile, await revocationListOf(root, [serial]))
+    const issuer = await issue(ca, { authority: true })
+    writeFileSync(revocationListFile, await revocationListOf(issuer, [serial]))
     const port = await listenTrusting([top], { revocationListFile })
     expect(await greetedTwice(port, leaf, near, far)).toBe(response)
   })
@@ -577,27 +625,6 @@ test('a replaced CA file applies to new connections', async () => {
   expect(await greetings()).toEqual(['SSL alert number 48', 'hello'])
 })
 
-test('a connected client can be disconnected once its CA is no longer trusted', async () => {
-  const trustedCaFile = join(directory, 'leaving.pem')
-  writeFileSync(trustedCaFile, root.cert)
-  let onInside = (): void => undefined
-  const inside = new Promise<void>((resolve) => {
-    onInside = resolve
-  })
-  const port = await listen({ trustedCaFile, recheckIntervalMs: 20 }, (socket) => {
-    socket.write('hello')
-    onInside()
-  })
-  const staying = greeted(port, shown(await issue('client', {}, root)))
-  await inside
-  const next = await issue('next', { authority: true })
-  writeFileSync(trustedCaFile, next.cert)
-  expect(await staying).toBe('hello')
-  expect(rejections.map(({ reason }) => reason)).toEqual([
-    'tls: failed to verify certificate: x509: certificate signed by unknown authority',
-  ])
-})
-
 test('removing a trusted intermediate CA affects only the clients that did not send it', async () => {
   const trustedCaFile = join(directory, 'shrinking.pem')
   writeFileSync(trustedCaFile, intermediate.cert + root.cert)
@@ -611,7 +638,7 @@ test('removing a trusted intermediate CA affects only the clients that did not s
     await expect.poll(() => sockets.length).toBe(closed.length)
   }
   const onlyRoot = identityWith({})
-  const reasons = sockets.map((socket) => onlyRoot.reverifyClient(socket, -1))
+  const reasons = sockets.map((socket) => onlyRoot.reverifyClient(socket))
   for (const socket of sockets) socket.end()
   await Promise.all(closed)
   expect(reasons.pop()).toContain('unknown authority')

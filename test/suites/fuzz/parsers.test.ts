@@ -28,7 +28,7 @@ import {
 } from '../../../src/net/peer/frames/message-frames.js'
 import { decodePem } from '../../../src/platform/fs/text-file.js'
 import { assertCompletePem } from '../../../src/platform/tls/pem-files.js'
-import { revokedSerials } from '../../../src/platform/tls/revocation-list.js'
+import { parseRevocationLists } from '../../../src/platform/tls/revocation-list.js'
 import type { Disk } from '../../../src/ports/disk.js'
 import { SnapshotError } from '../../../src/store/snapshot/snapshot-error.js'
 import {
@@ -205,7 +205,7 @@ const PARSERS: Readonly<Record<string, () => Parser>> = {
       '301b301402010130003000170030093007020105170230303000030100',
     )
     const pem = `-----BEGIN X509 CRL-----\n${der.toString('base64')}\n-----END X509 CRL-----\n`
-    return { samples: [der, Buffer.from(pem)], parse: revokedSerials, errors: [Error] }
+    return { samples: [der, Buffer.from(pem)], parse: parseRevocationLists, errors: [Error] }
   },
 }
 
