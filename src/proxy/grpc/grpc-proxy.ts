@@ -11,6 +11,7 @@ import type { Log } from '../../ports/log.js'
 import type { RpcMethod } from '../../ports/rpc.js'
 import * as rpc from '../../wire/rpc.js'
 import { clusterProxyMethods } from './cluster-proxy.js'
+import { concurrencyProxyMethods } from './concurrency-proxy.js'
 import { HttpEndpoints } from './http-endpoints.js'
 import { MemberKv } from './kv/kv-calls.js'
 import { KvProxy } from './kv/kv-proxy.js'
@@ -116,6 +117,7 @@ export class GrpcProxy {
         registration: this.#registration,
       }),
       ...passThroughMethods(upstream, () => anonymous.onAuthEnabled()),
+      ...concurrencyProxyMethods(upstream, namespace),
       passRangeStream(upstream, namespace),
     ]
     this.http = new HttpEndpoints({

@@ -1,12 +1,18 @@
 import { errors } from '../../base/errors.js'
 import { ClientError } from '../../client/client-error.js'
 import { STATUS } from '../../net/grpc/status.js'
-import { serverStreamMethod, unaryMethod, unbounded } from '../../net/grpc/typed-methods.js'
+import { serverStreamMethod, unaryMethod } from '../../net/grpc/typed-methods.js'
 import type { RpcMethod, StreamCall } from '../../ports/rpc.js'
 import * as rpc from '../../wire/rpc.js'
 import type { KeyNamespace } from './upstream/key-namespace.js'
 import { rawMessage } from './upstream/raw-message.js'
-import { callFailure, optionsOf, rawMethod, type Upstream } from './upstream/upstream.js'
+import {
+  type Caller,
+  callFailure,
+  optionsOf,
+  rawMethod,
+  type Upstream,
+} from './upstream/upstream.js'
 
 const UNARY: readonly string[] = [
   ...['LeaseGrant', 'LeaseRevoke', 'LeaseLeases'].map((name) => `/etcdserverpb.Lease/${name}`),
@@ -32,37 +38,38 @@ const UNARY: readonly string[] = [
     'RoleGrantPermission',
     'RoleRevokePermission',
   ].map((name) => `/etcdserverpb.Auth/${name}`),
-  '/v3lockpb.Lock/Unlock',
-  ...['Proclaim', 'Leader', 'Resign'].map((name) => `/v3electionpb.Election/${name}`),
 ]
+
+/** Transforms the encoded request and responses of a forwarded call. Default: no change. */
+export interface Rewriting {
+  readonly request?: (encoded: Uint8Array) => Uint8Array
+  readonly response?: (encoded: Uint8Array) => Uint8Array
+}
+
+const unchanged = (encoded: Uint8Array): Uint8Array => encoded
 
 /**
  * Forwards a unary method to the members and passes on their errors, including "unknown method".
  */
-export function passUnary(upstream: Upstream, path: string, onSuccess?: () => void): RpcMethod {
+export function passUnary(
+  upstream: Upstream,
+  path: string,
+  { request: outer = unchanged, response: inner = unchanged }: Rewriting = {},
+): RpcMethod {
+  const forward = async (request: Uint8Array, call: Caller): Promise<Uint8Array> =>
+    inner(await upstream.unary(path, outer(request), call))
   return unaryMethod<Uint8Array, Uint8Array>({
     path,
     request: rawMessage,
     response: rawMessage,
     handle: (request, call) => {
-      upstream.unary(path, Uint8Array.from(request), call).then(
-        (response) => {
-          onSuccess?.()
-          call.reply(response)
-        },
+      forward(Uint8Array.from(request), call).then(
+        (response) => call.reply(response),
         (error) => call.fail(ClientError.from(error)),
       )
     },
   })
 }
-
-/** Transforms the encoded request and responses of a forwarded stream. */
-interface Rewriting {
-  readonly request: (encoded: Uint8Array) => Uint8Array
-  readonly response: (encoded: Uint8Array) => Uint8Array
-}
-
-const UNCHANGED: Rewriting = { request: (encoded) => encoded, response: (encoded) => encoded }
 
 /** Forwards RangeStream to the members, without caching. */
 export function passRangeStream(upstream: Upstream, namespace: KeyNamespace): RpcMethod {
@@ -86,16 +93,21 @@ export function passRangeStream(upstream: Upstream, namespace: KeyNamespace): Rp
   })
 }
 
-function passServerStream({ client }: Upstream, path: string, rewriting = UNCHANGED): RpcMethod {
+/** Forwards a method with one request and a stream of responses. */
+export function passServerStream(
+  { client }: Upstream,
+  path: string,
+  { request: outer = unchanged, response: inner = unchanged }: Rewriting = {},
+): RpcMethod {
   const forward = async (encoded: Uint8Array, call: StreamCall<Uint8Array>): Promise<void> => {
-    const request = rewriting.request(encoded)
+    const request = outer(encoded)
     let onDrain = (): void => undefined
     call.onDrain(() => onDrain())
     const stream = client.stream(rawMethod(path), optionsOf(call))
     // If the request cannot be sent, the responses end with the reason.
     void stream.send(request).then(() => stream.end(), ClientError.from)
     for await (const message of stream.responses) {
-      if (call.send(rewriting.response(message))) continue
+      if (call.send(inner(message))) continue
       // Backpressure: stop reading from the member until the client has caught up.
       await new Promise<void>((resolve) => {
         onDrain = resolve
@@ -117,12 +129,13 @@ function passServerStream({ client }: Upstream, path: string, rewriting = UNCHAN
 
 /** All methods that are forwarded unchanged. */
 export function passThroughMethods(upstream: Upstream, onAuthEnabled: () => void): RpcMethod[] {
+  const onEnabled = (response: Uint8Array): Uint8Array => {
+    onAuthEnabled()
+    return response
+  }
   return [
-    passUnary(upstream, '/etcdserverpb.Auth/AuthEnable', onAuthEnabled),
+    passUnary(upstream, '/etcdserverpb.Auth/AuthEnable', { response: onEnabled }),
     ...UNARY.map((path) => passUnary(upstream, path)),
     passServerStream(upstream, '/etcdserverpb.Maintenance/Snapshot'),
-    unbounded(passUnary(upstream, '/v3lockpb.Lock/Lock')),
-    unbounded(passUnary(upstream, '/v3electionpb.Election/Campaign')),
-    unbounded(passServerStream(upstream, '/v3electionpb.Election/Observe')),
   ]
 }

@@ -237,6 +237,35 @@ test('RangeStream works through the proxy, within its namespace', async () => {
   await expect(keysFrom('')).rejects.toThrow('key is not provided')
 })
 
+test('locks and elections stay within the namespace', async () => {
+  const { client, stop } = await startProxy({ namespace: Buffer.from('ns/') })
+  ends.push(stop)
+  const { rpc } = client
+  const text = (bytes: Uint8Array = new Uint8Array()): string => Buffer.from(bytes).toString()
+  const { ID: lease } = await rpc.call(METHODS.leaseGrant, { TTL: 600 })
+  const name = Buffer.from('job')
+  const expected = `job/${lease.toString(16)}`
+
+  const { key } = await rpc.call(METHODS.lock, { name, lease })
+  expect([text(key), (await direct.get(`ns/${expected}`))?.value]).toEqual([expected, ''])
+  await rpc.call(METHODS.unlock, { key })
+  expect(await direct.get(`ns/${expected}`)).toBeUndefined()
+  await expect(rpc.call(METHODS.unlock, {})).rejects.toThrow('key is not provided')
+
+  const { leader } = await rpc.call(METHODS.campaign, { name, lease })
+  expect([text(leader?.name), text(leader?.key)]).toEqual(['job', expected])
+  await rpc.call(METHODS.proclaim, { leader, value: Buffer.from('me') })
+  expect((await direct.get(`ns/${expected}`))?.value).toBe('me')
+  expect(text((await rpc.call(METHODS.leader, { name })).kv?.key)).toBe(expected)
+  const observer = rpc.stream(METHODS.observe)
+  await observer.send({ name })
+  await observer.end()
+  const { value: first } = await observer.responses[Symbol.asyncIterator]().next()
+  expect(text(first?.kv?.key)).toBe(expected)
+  await rpc.call(METHODS.resign, { leader })
+  expect(await direct.get(`ns/${expected}`)).toBeUndefined()
+})
+
 test('our client can recognize the proxy even if the members lack RangeStream', async () => {
   const old = new GrpcServer({ methods: [] })
   const server = createServer((socket) => old.handleConnection(socket))
