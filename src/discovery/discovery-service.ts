@@ -195,11 +195,14 @@ function countedEndpoint(route: string | undefined): CountedEndpoint | undefined
 /** Creates the service as a fastify application, which the caller listens on and closes. */
 export function createDiscoveryService(options: DiscoveryServiceOptions): FastifyInstance {
   const service = new DiscoveryService(options)
-  const access = new AccessControl({
-    corsOrigins: [],
-    ownHosts: [options.urlPrefix ?? ''],
-    hostFlag: '--host',
-  })
+  const access = new AccessControl(
+    {
+      corsOrigins: [],
+      ownHosts: [options.urlPrefix ?? ''],
+      hostFlag: '--host',
+    },
+    options.log,
+  )
   const app = fastify({
     ...NO_SCHEMAS,
     bodyLimit: BODY_BYTES_MAX,

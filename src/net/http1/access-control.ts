@@ -1,8 +1,9 @@
 /** The access step, which every HTTP request passes before it reaches a handler. */
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import { createHttpAccess, type HttpAccess, withoutPort } from '../../base/net/http-access.js'
+import type { Log } from '../../ports/log.js'
 import { type PageOrigin, type PageRules, pageClassifier, spellingsOf } from './page-origin.js'
-import { isEncrypted, isWebSocket, requestedHost } from './request/request-facts.js'
+import { isEncrypted, isProbe, isWebSocket, requestedHost } from './request/request-facts.js'
 import { type HeaderList, sendResponse, sendTextResponse } from './response/send.js'
 
 export interface AccessRules extends PageRules {
@@ -17,19 +18,28 @@ export interface AccessRules extends PageRules {
 /** Authorization schemes that browsers add automatically, whichever page opens a WebSocket. */
 const ADDED_BY_BROWSERS = /^(?:basic|digest|negotiate|ntlm) /i
 
+/** The same rejection is logged once per interval, ms, and at most `LOGGED_MAX` different ones. */
+const LOG_INTERVAL_MS = 60_000
+const LOGGED_MAX = 10
+/** Logged values are cut to this length, because a client chooses them. */
+const LOGGED_LENGTH_MAX = 512
+
 /** Applies the CORS, origin and host rules of a listener. */
 export class AccessControl {
   readonly #rules: AccessRules
-  readonly #onRejectedHost: ((host: string) => void) | undefined
+  readonly #log: Pick<Log, 'warn'> | undefined
   readonly #pageOf: (request: IncomingMessage) => PageOrigin
   readonly #plain: HttpAccess
   readonly #secure: HttpAccess
+  /** The lines that were logged since `#loggedSinceMs`. */
+  readonly #logged = new Set<string>()
+  #loggedSinceMs = Number.NEGATIVE_INFINITY
 
-  constructor(rules: AccessRules, onRejectedHost?: (host: string) => void) {
+  constructor(rules: AccessRules, log?: Pick<Log, 'warn'>) {
     const { hostWhitelist = [] } = rules
     const corsOrigins = rules.corsOrigins.flatMap(spellingsOf)
     this.#rules = rules
-    this.#onRejectedHost = onRejectedHost
+    this.#log = log
     this.#pageOf = pageClassifier(rules)
     this.#plain = createHttpAccess({ corsOrigins, hostWhitelist, isSecure: false })
     this.#secure = createHttpAccess({ corsOrigins, hostWhitelist, isSecure: true })
@@ -42,14 +52,20 @@ export class AccessControl {
     const headers = access(requested, request.headers.origin)
     if (headers === undefined) {
       const host = withoutPort(requested ?? '')
-      this.#onRejectedHost?.(host)
+      this.#warn('rejecting HTTP request to prevent DNS rebinding attacks', { host })
       sendTextResponse(response, 421, [], misdirected(host))
       return undefined
     }
     const page = this.#pageOf(request)
     if (!this.#isAllowed(page, request)) {
+      // Without CORS headers, a page of another origin cannot read the response.
+      if (isProbe(request)) return []
+      const error = pageRejection(page, request, this.#rules.hostFlag)
+      // A browser shows the page only a network error.
+      const { origin = '' } = request.headers
+      this.#warn('rejected a request of a web page', { origin, host: requested ?? '', error })
       if (isWebSocket(request)) response.shouldKeepAlive = false
-      sendTextResponse(response, 403, [], pageRejection(page, request, this.#rules.hostFlag))
+      sendTextResponse(response, 403, [], error)
       return undefined
     }
     // Without `--cors`, programs get etcd's headers for `*`. A browser must not: it would let any
@@ -73,6 +89,21 @@ export class AccessControl {
   /** Whether an admitted request may use the credentials that a browser holds, such as cookies. */
   isTrusted(request: IncomingMessage): boolean {
     return this.#pageOf(request) !== 'public'
+  }
+
+  #warn(message: string, given: Readonly<Record<string, string>>): void {
+    const nowMs = performance.now()
+    if (nowMs - this.#loggedSinceMs >= LOG_INTERVAL_MS) {
+      this.#logged.clear()
+      this.#loggedSinceMs = nowMs
+    }
+    const fields = Object.fromEntries(
+      Object.entries(given).map(([name, value]) => [name, value.slice(0, LOGGED_LENGTH_MAX)]),
+    )
+    const line = JSON.stringify(fields)
+    if (this.#logged.size >= LOGGED_MAX || this.#logged.has(line)) return
+    this.#logged.add(line)
+    this.#log?.warn(message, fields)
   }
 
   /**

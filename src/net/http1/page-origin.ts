@@ -7,7 +7,7 @@ import type { IncomingMessage } from 'node:http'
 import { isIP } from 'node:net'
 import { withoutPort } from '../../base/net/http-access.js'
 import { isFromBrowser } from './request/browser.js'
-import { isEncrypted, isWebSocket, requestedHost } from './request/request-facts.js'
+import { isEncrypted, isRead, isWebSocket, requestedHost } from './request/request-facts.js'
 
 /**
  * - `none`: the client is not a browser.
@@ -30,6 +30,8 @@ const authorityOf = (url: string): string => url.replace(/^[a-z]+:\/\//, '').rep
 const nameOf = (authority: string): string => withoutPort(authority).toLowerCase()
 const forwardedHostOf = ({ headers }: IncomingMessage): string | undefined =>
   headers['x-forwarded-host']?.toString().split(',')[0]
+const isSentOverTls = (request: IncomingMessage): boolean =>
+  isEncrypted(request) || /^(?:https|wss)\b/.test(String(request.headers['x-forwarded-proto']))
 
 /** An origin as `--cors` has it, with a port, and as browsers send it, without a default port. */
 export const spellingsOf = (origin: string): readonly string[] => [
@@ -38,10 +40,11 @@ export const spellingsOf = (origin: string): readonly string[] => [
 ]
 
 function isFromPage(request: IncomingMessage): boolean {
-  const { method, headers } = request
+  const { headers } = request
+  if (headers['sec-fetch-site'] !== undefined) return true
   const isBrowser = (): boolean => isFromBrowser((name) => headers[name]?.toString())
   // Browsers send an origin with every other method.
-  if (!headers.origin) return (method === 'GET' || method === 'HEAD') && isBrowser()
+  if (!headers.origin) return isRead(request) && isBrowser()
   if (!isWebSocket(request) || isBrowser()) return true
   // Some WebSocket libraries make up an origin from the URL that they connect to, or `localhost`.
   const usual = [headers.host ?? '', forwardedHostOf(request) ?? '', 'localhost'].map(nameOf)
@@ -59,12 +62,13 @@ export function pageClassifier(rules: PageRules): (request: IncomingMessage) => 
   function isOwnPage(request: IncomingMessage): boolean {
     const { origin, host, 'sec-fetch-site': site, 'sec-fetch-mode': mode } = request.headers
     // A link may lead here from any page, which cannot read the response.
-    if (origin === undefined) return mode === 'navigate' || !/-site$/.test(site ?? '')
+    if (mode === 'navigate' && isRead(request)) return true
+    if (site !== undefined) return site === 'same-origin' || site === 'none'
+    if (origin === undefined) return true
     const authority = authorityOf(origin)
-    if (authority === host || site === 'same-origin') return true
-    // A reverse proxy has rewritten `Host`, so the name in the origin is not yet checked.
-    const isForwarded = authority === forwardedHostOf(request)
-    return isForwarded && (origin.startsWith('https:') || isOwnName(authority))
+    if (authority !== host && authority !== forwardedHostOf(request)) return false
+    // A certificate has proved the name of an HTTPS page. Anyone on the network can supply others.
+    return origin.startsWith('https:') || (!isSentOverTls(request) && isOwnName(authority))
   }
 
   return (request) => {

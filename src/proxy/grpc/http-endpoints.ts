@@ -48,11 +48,14 @@ export class HttpEndpoints {
   constructor(options: HttpEndpointsOptions) {
     this.#options = options
     if (options.hasProfiles) startProfiling()
-    const access = new AccessControl({
-      corsOrigins: [],
-      ownHosts: [options.advertiseUrl],
-      hostFlag: '--advertise-client-url',
-    })
+    const access = new AccessControl(
+      {
+        corsOrigins: [],
+        ownHosts: [options.advertiseUrl],
+        hostFlag: '--advertise-client-url',
+      },
+      options.log,
+    )
     this.server = createSerialServer({ allowsHalfClose: true }, (request, response) => {
       this.openResponses.addResponse(response)
       if (access.check(request, response) === undefined) return

@@ -5,12 +5,14 @@ import type { MemoryBudget } from '../../base/scheduling/memory-budget.js'
 import { AccessControl, type AccessRules } from '../../net/http1/access-control.js'
 import { formatTarget, parseTarget } from '../../net/http1/request/go-path.js'
 import { FORM_BYTES_MAX, readBody } from '../../net/http1/request/read-body.js'
+import { isProbePath } from '../../net/http1/request/request-facts.js'
 import { redirectToClean, sendRedirectResponse } from '../../net/http1/response/redirect.js'
 import {
   type HeaderList,
   sendMessageResponse,
   sendMethodNotAllowed,
   sendResponse,
+  sendTextResponse,
   TEXT_TYPE,
 } from '../../net/http1/response/send.js'
 import { createSerialServer } from '../../net/http1/serial-server.js'
@@ -24,6 +26,12 @@ import { V2ProxyMetrics } from './v2-proxy-metrics.js'
 /** Served by the proxy itself: lists its available endpoints. */
 const CONFIG_PATH = '/v2/config/local/proxy'
 const METRICS_PATH = '/metrics'
+const NOT_FORWARDED =
+  '404 page not found: the v2 proxy forwards only /v2, health checks and /version; ' +
+  'for the v3 API, use a member or "etcd gateway"'
+
+/** The proxy presents a member's certificate, which must open nothing but the v2 API. */
+const isForwarded = (path: string): boolean => /^\/v2(?:\/|$)/.test(path) || isProbePath(path)
 
 export interface V2ProxyOptions extends AccessRules {
   /** `readonly` rejects every method but GET. */
@@ -62,7 +70,7 @@ export class V2Proxy {
       director: this.#director,
       metrics: this.#metrics,
     })
-    this.#access = new AccessControl(options)
+    this.#access = new AccessControl(options, options.log)
     this.server = createSerialServer({ budget: options.memoryBudget }, (request, response) =>
       this.#handle(request, response),
     )
@@ -114,7 +122,9 @@ export class V2Proxy {
     }
     if (request.method === 'OPTIONS') sendResponse(response, 200, access, '')
     else if (path === CONFIG_PATH) this.#serveConfig(request, response, access)
-    else this.#forward(request, response, { path: formatTarget(target), access })
+    else if (isForwarded(path))
+      this.#forward(request, response, { path: formatTarget(target), access })
+    else sendTextResponse(response, 404, access, NOT_FORWARDED)
   }
 
   /** `path` is the upstream path, including the query. */

@@ -19,6 +19,4 @@ export const pageRulesOf = (config: AccessConfig): AccessRules => ({
 
 /** The access step of a member's client port, where `--host-whitelist` binds every client. */
 export const clientAccess = (config: AccessConfig, log: Log): AccessControl =>
-  new AccessControl({ ...pageRulesOf(config), hostWhitelist: config.hostWhitelist }, (host) =>
-    log.warn('rejecting HTTP request to prevent DNS rebinding attacks', { host }),
-  )
+  new AccessControl({ ...pageRulesOf(config), hostWhitelist: config.hostWhitelist }, log)

@@ -53,9 +53,9 @@ export class MetricsPort {
 
   /** Starts serving at the first call. */
   async serve(identity: TlsIdentity | undefined): Promise<void> {
-    const { clients, config, source } = this.#options
+    const { clients, config, log, source } = this.#options
     if (config.listenMetricsUrls.length === 0 || this.#app !== undefined) return
-    const access = new AccessControl(pageRulesOf(config))
+    const access = new AccessControl(pageRulesOf(config), log)
     const app = await createHttpApp({
       source,
       openAnswers: this.#openAnswers,

@@ -256,7 +256,9 @@ describe('access control', () => {
   function guard(options: Partial<AccessRules>): void {
     refused = []
     const rules = { corsOrigins: ['*'], hostWhitelist: ['*'], ...options }
-    app = guardedApp(new AccessControl(rules, (host) => refused.push(host)))
+    app = guardedApp(
+      new AccessControl(rules, { warn: (_, fields) => void refused.push(String(fields?.host)) }),
+    )
     registerHealthRoutes(app, source)
   }
   const from = (headers: Record<string, string>): RequestOptions => ({ path: '/health', headers })
@@ -296,7 +298,7 @@ describe('access control', () => {
       [{ origin: 'http://c' }, 403],
       [{}, 200],
     ] as const) {
-      const answer = await ask(from(headers))
+      const answer = await ask({ path: '/metrics', headers })
       expect(answer.status).toBe(status)
       expect(answer.headers).not.toHaveProperty('access-control-allow-origin')
     }

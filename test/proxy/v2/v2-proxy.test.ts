@@ -340,6 +340,15 @@ describe('the proxy itself', () => {
     expect(seen).toHaveLength(2)
   })
 
+  test('forwards only the v2 API, health checks and the version', async () => {
+    const proxy = await proxyTo([await member((_request, response) => response.end())])
+    for (const path of ['/v2/members', '/health', '/livez', '/readyz?verbose', '/version'])
+      expect((await ask(proxy, path)).status, path).toBe(200)
+    for (const path of ['/v3/kv/range', '/v3beta/kv/put', '/v2x', '/debug/vars', '/console/', '/'])
+      expect((await ask(proxy, path, { method: 'POST' })).status, path).toBe(404)
+    expect((await ask(proxy, '/v2/%2e%2e/v3/kv/range', { method: 'POST' })).status).toBe(307)
+  })
+
   test('redirects a non-canonical path', async () => {
     const answer = await ask(await proxyTo([]), '/v2//keys/../keys/a?wait=true')
     expect(answer.status).toBe(307)

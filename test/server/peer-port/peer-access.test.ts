@@ -137,6 +137,7 @@ test('the peer port serves neither gRPC, nor the overview past client mTLS, nor 
   expect(statuses).toEqual([404, 404, 404, 403, 403, 403])
   expect(await statusOf('/members')).toBe(200)
   expect(await statusOf('/members', { headers: { 'Sec-Fetch-Site': 'none' } })).toBe(403)
+  expect(await statusOf('/version', { headers: { Origin: 'example.com' } })).toBe(200)
   for (const Origin of [peerUrl, 'null', '']) {
     expect(await statusOf('/members', { headers: { Origin } })).toBe(403)
     expect(await statusOf('/raft', { method: 'POST', headers: { Origin } })).toBe(403)

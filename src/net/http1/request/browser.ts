@@ -16,7 +16,7 @@ export const PAGE_HEADERS: ReadonlySet<string> = new Set([
 
 /** PowerShell and many crawlers also call themselves Mozilla, but name no browser engine. */
 const BROWSER_ENGINE = /^Mozilla\/5\.0 .*(?:AppleWebKit|Gecko)\//
-/** Browsers offer `deflate`, or `identity` with a range request. Deno's `fetch` offers neither. */
+/** A page cannot set `Accept-Encoding`: it has `deflate`, or `identity` in a range request. */
 const BROWSER_ENCODINGS = /deflate|identity/
 
 /**
@@ -28,6 +28,6 @@ export function isFromBrowser(header: HeaderLookup): boolean {
   // Node's `fetch` sends the mode without the site, which no browser does.
   if (header('sec-fetch-mode') !== undefined) return false
   if (BROWSER_ENGINE.test(header('user-agent') ?? '')) return true
-  if (header('accept-language') === undefined) return false
-  return BROWSER_ENCODINGS.test(header('accept-encoding') ?? 'identity')
+  const hasLanguage = header('accept-language') !== undefined
+  return hasLanguage && BROWSER_ENCODINGS.test(header('accept-encoding') ?? '')
 }

@@ -17,3 +17,15 @@ export function requestedHost({ url = '', headers }: IncomingMessage): string | 
 /** Whether the request is a WebSocket handshake. */
 export const isWebSocket = ({ headers }: IncomingMessage): boolean =>
   headers.upgrade?.toLowerCase() === 'websocket' && /\bupgrade\b/i.test(headers.connection ?? '')
+
+/** Whether the method is GET or HEAD. */
+export const isRead = ({ method }: IncomingMessage): boolean =>
+  method === 'GET' || method === 'HEAD'
+
+/** Whether a path is that of a health check or of `/version`, which reveal no data. */
+export const isProbePath = (path: string): boolean =>
+  /^\/(?:version|health|proxy\/health|(?:livez|readyz)(?:\/\w+)?)$/.test(path)
+
+/** Whether the request reads such a path. Monitoring sends these with any headers. */
+export const isProbe = (request: IncomingMessage): boolean =>
+  isRead(request) && isProbePath(request.url?.split('?', 1)[0] ?? '')
