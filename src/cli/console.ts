@@ -1,6 +1,11 @@
+import { fstatSync } from 'node:fs'
 import { isatty } from 'node:tty'
 import { bytesFromText, textFromBytes } from '../base/bytes/byte-text.js'
+import { sleep } from '../platform/timers.js'
 import { ERR, IN, OUT, writeAll, writeError } from './standard-output.js'
+
+/** How long `readAvailable` waits for more input or the end of a pipe, ms. */
+const PIPE_WAIT_MS = 100
 
 /** The size of a terminal, in characters. */
 export interface Screen {
@@ -20,6 +25,11 @@ export interface Console {
   readAll(): Promise<string>
   /** The next line, including its newline. Undefined at end of input, even after a partial line. */
   readLine(): Promise<string | undefined>
+  /**
+   * The rest of a file, or what has been written to a pipe so far. It does not wait for a writer
+   * that keeps the pipe open, or for a terminal. No other read may follow.
+   */
+  readAvailable(): Promise<string>
   /** Whether standard output and standard error are both terminals. */
   readonly isTerminal: boolean
   /** The terminal size; undefined unless input and output are both terminals. */
@@ -70,6 +80,18 @@ export class ProcessConsole implements Console {
       const chunk = await this.#nextChunk()
       if (chunk === undefined) return undefined
       this.#read = Buffer.concat([this.#read, chunk])
+    }
+  }
+
+  async readAvailable(): Promise<string> {
+    if (isatty(IN)) return ''
+    if (fstatSync(IN).isFile()) return this.readAll()
+    const chunks = [this.#read]
+    const timeout = sleep(PIPE_WAIT_MS).then(() => undefined)
+    for (;;) {
+      const chunk = await Promise.race([timeout, this.#nextChunk()])
+      if (chunk === undefined) return textFromBytes(Buffer.concat(chunks))
+      chunks.push(chunk)
     }
   }
 

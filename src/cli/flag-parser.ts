@@ -79,7 +79,8 @@ export const PFLAG: Dialect = {
     }
     for (let rest = word.slice(1); rest !== ''; ) {
       const [name, tail] = [rest.charAt(0), rest.slice(1)]
-      const shown = `'${name}' in -${rest}`
+      // Other tools take credentials as `-uNAME:PASSWORD` or `-password=PASSWORD`.
+      const shown = `'${name}' in -${rest.replace(/^(u[^:]*:|password=).+/s, '$1***')}`
       const flag = flags.find(name, 'letter') ?? reject(`unknown shorthand flag: ${shown}`)
       const joined = tail === '' || flags.isSwitch(flag) ? undefined : tail
       const attached = /^=./s.test(tail) ? tail.slice(1) : joined

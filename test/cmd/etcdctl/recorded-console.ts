@@ -29,6 +29,10 @@ export class RecordedConsole implements Console {
     return all
   }
 
+  readAvailable(): Promise<string> {
+    return this.readAll()
+  }
+
   async readLine(): Promise<string | undefined> {
     const end = this.#input.indexOf('\n') + 1
     if (end === 0) return undefined

@@ -1,5 +1,6 @@
 /** Flags from `ETCDCTL_*` variables. */
 
+import { redactUrlPasswords } from '../../../base/format/redact-url-passwords.js'
 import { type Flag, type FlagValue, type FlagValues, parseFlagValue } from '../../../cli/flag.js'
 import { stripQuotes } from '../../../cli/strip-quotes.js'
 
@@ -9,12 +10,18 @@ const PREFIX = 'ETCDCTL_'
 const SHADOWED =
   'conflicting environment variable is shadowed by corresponding command-line flag ' +
   '(either unset environment variable or disable flag))'
-/** Flags whose values may begin and end with a quote. */
-const KEEPS_QUOTES: ReadonlySet<string> = new Set(['user', 'password', 'auth-jwt-token'])
+/** Flags with credentials, whose values may begin and end with a quote. */
+const SECRETS: ReadonlySet<string> = new Set(['user', 'password', 'auth-jwt-token'])
 /** Variables that a single command reads. */
 const KNOWN: ReadonlySet<string> = new Set(['ETCDCTL_WATCH_KEY', 'ETCDCTL_WATCH_RANGE_END'])
 
 export const variableOf = (flag: string): string => PREFIX + flag.toUpperCase().replaceAll('-', '_')
+
+/** A flag's value for `--debug`, without a password or a token. */
+export function withoutSecret(flag: string, value: string): string {
+  if (flag === 'user') return value.replace(/:.*/s, ':***')
+  return SECRETS.has(flag) && value !== '' ? '***' : redactUrlPasswords(value)
+}
 
 const unreadable = (reason: string): string => `environment variable is ignored: ${reason}`
 const isEqual = (left: FlagValue, right: FlagValue): boolean =>
@@ -41,7 +48,7 @@ export function applyVariables(
   for (const { name, type } of flags) {
     const variable = variableOf(name)
     const given = environment[variable] ?? ''
-    const text = KEEPS_QUOTES.has(name) ? given : stripQuotes(given)
+    const text = SECRETS.has(name) ? given : stripQuotes(given)
     if (text === '') continue
     taken.add(variable)
     const parsed = parseFlagValue(type, text)
@@ -53,9 +60,9 @@ export function applyVariables(
     if (parsed.kind === 'value') values.give(name, parsed.value)
     else problems.push({ level: 'warn', message: unreadable(parsed.reason), variable })
   }
-  for (const [name, text] of Object.entries(environment)) {
-    if (!name.startsWith(PREFIX) || taken.has(name)) continue
-    const variable = `${name}=${text}`
+  for (const variable of Object.keys(environment)) {
+    if (!variable.startsWith(PREFIX) || taken.has(variable)) continue
+    // etcd's tool adds the value, which may be a password.
     problems.push({ level: 'warn', message: 'unrecognized environment variable', variable })
   }
   return problems

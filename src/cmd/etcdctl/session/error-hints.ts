@@ -71,7 +71,8 @@ function connectionHint({ attempt, endpoints, hasTlsOptions }: LastAttempt): str
   )
   if (isPlaintext && /error reading server preface: (?!i\/o timeout)/.test(attempt)) {
     const secure = `--endpoints=${withScheme('https', endpoints)} --cacert=FILE`
-    return `${where} closed the plaintext connection. If it uses TLS, use https: ${secure}`
+    const port = 'Check that it is a client port (2379), not a peer port (2380).'
+    return `${where} closed the plaintext connection. ${port} If it uses TLS, use https: ${secure}`
   }
   if (/does not look like a TLS handshake/.test(attempt)) {
     return `${where} does not use TLS, use http: --endpoints=${withScheme('http', endpoints)}`

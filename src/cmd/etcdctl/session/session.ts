@@ -21,7 +21,7 @@ import type { Log, LogFields } from '../../../ports/log.js'
 import { clientSettings } from './client-settings.js'
 import { applyContext, contextNotice } from './context.js'
 import { overridesOf, reportOverrides } from './context-overrides.js'
-import { applyVariables, type Environment, variableOf } from './environment.js'
+import { applyVariables, type Environment, variableOf, withoutSecret } from './environment.js'
 import type { LastAttempt } from './error-hints.js'
 
 export type Settings = Awaited<ReturnType<typeof clientSettings>>
@@ -128,7 +128,8 @@ export class Session {
     if (this.flags.isOn('debug')) {
       for (const { name, type } of flags) {
         if (name === 'context' && context === '') continue
-        this.console.err(`${variableOf(name)}=${this.flags.shown(name, type)}\n`)
+        const value = withoutSecret(name, this.flags.shown(name, type))
+        this.console.err(`${variableOf(name)}=${value}\n`)
       }
     }
     const settings = await clientSettings(this.flags, this.console)

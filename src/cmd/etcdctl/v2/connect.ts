@@ -86,9 +86,11 @@ async function credentialsOf(
   return { username: text, password: await askPassword(session.console, 'Password: ') }
 }
 
-/** A request as `--debug` shows it. */
-const curlOf = ({ method, url, body }: SentRequest): string =>
-  `curl -X ${method} ${url.href}${body === undefined ? '' : ` -d ${goQuote(body)}`}`
+/** A request as `--debug` shows it, without the password of a user. */
+function curlOf({ method, url, body }: SentRequest): string {
+  const shown = body?.replace(/("password":")(?:[^"\\]|\\.)+/, '$1***')
+  return `curl -X ${method} ${url.href}${shown === undefined ? '' : ` -d ${goQuote(shown)}`}`
+}
 
 /** A client for exactly the endpoints in the global flags. */
 export async function connectAsGiven(session: V2Session): Promise<ClusterClient> {

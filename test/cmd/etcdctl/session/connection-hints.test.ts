@@ -138,7 +138,7 @@ const CASES: Case[] = [
     'plaintext to a TLS port',
     'CLOSING',
     [],
-    'CLOSING closed the plaintext connection. If it uses TLS, use https: --endpoints=https://CLOSING --cacert=FILE',
+    'CLOSING closed the plaintext connection. Check that it is a client port (2379), not a peer port (2380). If it uses TLS, use https: --endpoints=https://CLOSING --cacert=FILE',
   ],
   [
     'TLS to a plaintext port',

@@ -103,6 +103,47 @@ test('txn explains a missing empty line without a terminal too', async () => {
   expect([stderr, code]).toEqual([expect.stringMatching(/^Error: EOF\n.* an empty line/), 3])
 })
 
+test('txn sends nothing if text follows its third block', async () => {
+  const spaced = await ctl(['txn'], 'val("owner") = "me"\n\n\nput guarded 1\n\n\nget owner\n\n\n')
+  expect(spaced).toMatchObject({ code: 3, stderr: expect.stringContaining('its third block') })
+  expect((await ctl(['get', 'guarded'])).stdout).toBe('')
+  expect((await ctl(['txn'], '\r\nget guarded\r\n\r\n\r\n \r\n\r\n')).code).toBe(0)
+})
+
+test('user add rejects an empty password after the colon', async () => {
+  const { stderr, code } = await ctl(['user', 'add', 'root:'])
+  expect([stderr, code]).toEqual([expect.stringContaining('Error: empty password'), 128])
+})
+
+test('no command prints a password', async () => {
+  for (const [words, variables] of [
+    ['get a', { ETCDCTL_USERNAME: 'root:hunter2' }],
+    ['get a --debug --user root:hunter2', {}],
+    ['get a --debug --user root', { ETCDCTL_PASSWORD: 'hunter2' }],
+    ['get a --debug --auth-jwt-token hunter2', {}],
+    ['get a -uroot:hunter2', {}],
+    ['get a -password=hunter2', {}],
+  ] as const) {
+    const console = new RecordedConsole()
+    const environment = { ETCDCTL_ENDPOINTS: member.url, ...variables }
+    await runEtcdctl(words.split(' '), { console, environment })
+    expect(console.stderr, words).toMatch(/\*\*\*|ETCDCTL_USERNAME/)
+    expect(console.stdout + console.stderr, words).not.toContain('hunter2')
+  }
+})
+
+test('make-mirror --rev 1 starts with a full copy, also after a compaction', async () => {
+  const source = await startMember()
+  const variables = { ETCDCTL_ENDPOINTS: source.url }
+  for (const words of ['put first old', 'put first new', 'compaction 3'])
+    await ctl(words.split(' '), '', variables)
+  // The copy fails for the size of its key. A watch would fail as compacted.
+  const words = ['make-mirror', '--rev=1', '--prefix=f', `--dest-prefix=${'t'.repeat(1_600_000)}`]
+  const { stderr } = await ctl([...words, source.url], '', variables)
+  await source.stop()
+  expect(stderr).toMatch(/^Error: etcdserver: request is too large$/m)
+})
+
 test('make-mirror fails if it cannot log in to the destination within the dial timeout', async () => {
   const words = ['make-mirror', '--prefix=absent', '--dest-user=a:b', '--dial-timeout=50ms']
   const { stderr, code } = await ctl([...words, '--command-timeout=1h', REFUSING_URL])

@@ -138,6 +138,13 @@ test('--debug prints each request as a curl command', async () => {
   )
 })
 
+test('--debug prints no password', async () => {
+  const [, , stderr] = await run(`--debug --no-sync user add 'shown:a"hunter2'`)
+  await run('user remove shown')
+  expect(stderr).toContain('***')
+  expect(stderr).not.toContain('hunter2')
+})
+
 test('import fails for an unreadable snapshot file', async () => {
   const directory = mkdtempSync(join(tmpdir(), 'import-'))
   try {

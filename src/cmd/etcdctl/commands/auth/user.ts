@@ -41,8 +41,13 @@ async function nameAndPassword(
   if (password !== '') return [given, password]
   const colon = given.indexOf(':')
   if (colon === 0) throw badArguments('empty user name is not allowed')
-  if (colon > 0) return [given.slice(0, colon), given.slice(colon + 1)]
-  return [given, await newPassword(session, given)]
+  if (colon < 0) return [given, await newPassword(session, given)]
+  if (colon === given.length - 1)
+    throw badArguments(
+      'empty password: put it after the colon, or add a user that has only a certificate with ' +
+        '"user add NAME --no-password"',
+    )
+  return [given.slice(0, colon), given.slice(colon + 1)]
 }
 
 async function add(session: Session): Promise<void> {

@@ -46,6 +46,10 @@ const EOF_HINT =
   'End each of the three blocks (compares, success requests, failure requests) with an empty ' +
   'line, even the last. The transaction was not sent.'
 
+const TRAILING_TEXT =
+  'the input continues after its third block\nEach empty line ends a block (compares, success ' +
+  'requests, failure requests), so remove the extra empty lines. The transaction was not sent.'
+
 /** Parses lines up to the first empty one. */
 async function readBlock<Part>(
   { console }: Session,
@@ -115,6 +119,9 @@ async function run(session: Session): Promise<void> {
   const success = await readBlock(session, request)
   ask('failure requests (get, put, del):')
   const failure = await readBlock(session, request)
+  // After an extra empty line, the success requests would run as the failure requests.
+  if ((await console.readAvailable()).trim() !== '')
+    throw new CommandFailure(TRAILING_TEXT, EXIT.invalidInput)
   const response = await session.call(METHODS.txn, TxnRequest.create({ compare, success, failure }))
   session.print(txnOutput(response, { isHex: flags.isOn('hex') }))
 }

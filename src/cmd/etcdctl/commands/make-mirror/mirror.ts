@@ -47,9 +47,9 @@ export class Mirror {
     this.#newPrefix = bytesFromText(options.prefixes.to)
   }
 
-  /** Runs until it fails. If `since` is positive, copies only the changes from that revision on. */
+  /** Runs until it fails. If `since` is above 1, copies only the changes from that revision on. */
   async run(since: number): Promise<void> {
-    const start = since > 0 ? since : (await this.#copyAll()) + 1
+    const start = since > 1 ? since : (await this.#copyAll()) + 1
     await this.#follow(revision(start))
   }
 

@@ -44,6 +44,11 @@ export class ShellConsole implements Console {
     return all.replace(/\n$/, '')
   }
 
+  /** The next lines are the shell's commands. */
+  async readAvailable(): Promise<string> {
+    return ''
+  }
+
   async readLine(): Promise<string | undefined> {
     const typed = await this.#editor.read({ prompt: '' })
     if (typed.kind === 'line') return `${typed.text}\n`
