@@ -8,7 +8,7 @@ import { inParallel } from './client.mjs'
 
 const BURST = 64
 const PUTS_PER_TXN = 128
-/** Three levels of this width have nearly the 16,384 list elements that a request may have. */
+/** Three levels of this width have 16,275 list elements, two thirds of what a request may have. */
 const TXN_WIDTH = 25
 /** The default `--max-txn-ops` allows three levels of this width. */
 const REJECTED_TXN_WIDTH = 42

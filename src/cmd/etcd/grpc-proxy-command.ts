@@ -41,8 +41,6 @@ import { notifySystemd } from './systemd.js'
 const DIAL_TIMEOUT_MS = 5000
 /** The default receive limit of a Go gRPC server. */
 const REQUEST_BYTES_MAX = 4 * 1024 * 1024
-/** Above the members' default limit, which grows with their --max-txn-ops. */
-const ELEMENTS_MAX = 2 ** 18
 /** The largest message that gRPC for Go accepts. */
 const MESSAGE_BYTES_MAX = 0x7fff_ffff
 
@@ -193,7 +191,7 @@ async function start(values: FlagValues, log: ProcessLog): Promise<() => Promise
     methods: proxy.methods,
     limits: { receiveBytesMax: REQUEST_BYTES_MAX },
     // The members enforce --max-txn-ops, and the proxy has no proposal queue that holds requests.
-    memory: { ...callMemoryOf(budget, 0, ELEMENTS_MAX), reservesRequest: () => false },
+    memory: { ...callMemoryOf(budget), reservesRequest: () => false },
     http2Limits: {
       concurrentStreamsMax: streamsMaxOf(values.number('max-concurrent-streams')),
       keepaliveMinTimeMs: values.number('grpc-keepalive-min-time'),

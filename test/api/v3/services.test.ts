@@ -144,9 +144,9 @@ test('KV: a transaction may keep 32 MiB of values with ignore_value', async () =
     const success = keys.map((each) => ({ requestPut: { key: each, ignoreValue: true } }))
     return local.channel.unary(TXN, { success: [{ requestTxn: { success } }] } as never)
   }
-  for (let at = 0; at < 34; at++) await put(`kept${at}`, 'v'.repeat(1_000_000))
-  await expect(keep(34)).rejects.toThrow('keeps with ignore_value exceed 32 MiB')
-  expect((await keep(33)).succeeded).toBe(true)
+  for (let at = 0; at < 33; at++) await put(`kept${at}`, 'v'.repeat(1024 * 1024))
+  await expect(keep(33)).rejects.toThrow('keeps with ignore_value exceed 32 MiB')
+  expect((await keep(32)).succeeded).toBe(true)
 })
 
 test('Lease: long lists are complete and ordered by expiry, also after cancelled calls', async () => {

@@ -11,6 +11,8 @@ import type { MvccStore } from '../mvcc-store.js'
 const COMPARED_KEYS_MAX = 1_000_000
 /** The rows of a transaction stay in memory until it ends, and are then written together. */
 const KEPT_VALUE_BYTES_MAX = 32 * 1024 * 1024
+/** What a row holds besides its key and value. */
+const ROW_OVERHEAD_BYTES_MAX = 50
 
 type Store = Pick<MvccStore, 'countNow' | 'liveBytes'>
 
@@ -41,10 +43,12 @@ export function comparedKeys(request: TxnRequest, store: Store, max: number): nu
   return costOf(request, { compare, put: () => 0 }, max)
 }
 
-/** The size of the rows that puts with `ignore_value` write again. */
+/** A lower bound of the size of the values that puts with `ignore_value` write again. */
 function keptValueBytes(request: TxnRequest, store: Store, max: number): number {
   const put = ({ key, ignoreValue }: PutRequest): number =>
-    ignoreValue ? store.liveBytes.of(latin1FromBytes(key)) : 0
+    ignoreValue
+      ? Math.max(0, store.liveBytes.of(latin1FromBytes(key)) - key.length - ROW_OVERHEAD_BYTES_MAX)
+      : 0
   return costOf(request, { compare: () => 0, put }, max)
 }
 
