@@ -8,6 +8,9 @@ import { posix } from 'node:path'
  */
 const V1_LIMIT_FILES = ['memory.limit_in_bytes']
 const V2_LIMIT_FILES = ['memory.max', 'memory.high']
+/** The files with a cgroup's CPU quota and its period, µs. */
+const V1_CPU_FILES = ['cpu.cfs_quota_us', 'cpu.cfs_period_us']
+const V2_CPU_FILES = ['cpu.max']
 
 /** The last result, which stays in force while the files cannot be read. */
 let lastLimitBytes = Number.POSITIVE_INFINITY
@@ -49,19 +52,41 @@ export function containerLimitBytes(): number {
  * `root` is the directory that contains `proc` and `sys`.
  */
 export function cgroupLimitBytes(root = ''): number {
+  const { isV1, directories } = cgroupsOf('memory', root)
+  const files = isV1 ? V1_LIMIT_FILES : V2_LIMIT_FILES
+  const limits = directories.flatMap((directory) =>
+    files.map((file) => Number(textOf(`${directory}/${file}`))),
+  )
+  return Math.min(...limits.filter((bytes) => bytes > 0))
+}
+
+/** Like `cgroupLimitBytes`, for the CPU quota in cores. */
+export function cgroupCpuLimit(root = ''): number {
+  const { isV1, directories } = cgroupsOf('cpu', root)
+  const files = isV1 ? V1_CPU_FILES : V2_CPU_FILES
+  const limits = directories.map((directory) => {
+    const text = files.map((file) => textOf(`${directory}/${file}`).trim()).join(' ')
+    const [quota = 0, period = 0] = text.split(' ').map(Number)
+    return quota / period
+  })
+  return Math.min(...limits.filter((cores) => cores > 0))
+}
+
+/** The directories of the process's cgroup and its visible ancestors, for one controller. */
+function cgroupsOf(
+  controller: 'cpu' | 'memory',
+  root: string,
+): Readonly<{ isV1: boolean; directories: readonly string[] }> {
   const groups = textOf(`${root}/proc/self/cgroup`)
-  const v1 = /^\d+:(?:[^:]*,)?memory(?:,[^:]*)?:(\/.*)$/m.exec(groups)?.[1]
-  const [mount, files] = v1 === undefined ? ['', V2_LIMIT_FILES] : ['/memory', V1_LIMIT_FILES]
+  const v1 = new RegExp(`^\\d+:(?:[^:]*,)?${controller}(?:,[^:]*)?:(/.*)$`, 'm').exec(groups)?.[1]
+  const isV1 = v1 !== undefined
+  const mount = `${root}/sys/fs/cgroup${isV1 ? `/${controller}` : ''}`
+  const directories: string[] = []
   let group = v1 ?? /^0::(\/.*)$/m.exec(groups)?.[1]
-  let limitBytes = Number.POSITIVE_INFINITY
   // The path of a group outside the process's cgroup namespace starts with `/..`.
-  if (group?.startsWith('/..')) return limitBytes
+  if (group?.startsWith('/..')) return { isV1, directories }
   // A container may see its full path, but have only its own group, mounted at the top.
-  for (; group !== undefined; group = group === '/' ? undefined : posix.dirname(group)) {
-    for (const file of files) {
-      const bytes = Number(textOf(`${root}/sys/fs/cgroup${mount}${group}/${file}`))
-      if (bytes > 0) limitBytes = Math.min(limitBytes, bytes)
-    }
-  }
-  return limitBytes
+  for (; group !== undefined; group = group === '/' ? undefined : posix.dirname(group))
+    directories.push(mount + group)
+  return { isV1, directories }
 }
