@@ -8,6 +8,12 @@ groups:
         for: 5m
         labels: { severity: warning }
         annotations: { summary: 'Member {{ $labels.instance }} is not responding.' }
+      # Service discovery drops a target, such as a pod without an address. Its series then end, and no other rule fires.
+      - alert: EtcdNoMembers
+        expr: absent(up{job="etcd"})
+        for: 5m
+        labels: { severity: critical }
+        annotations: { summary: 'Prometheus finds no member to scrape.' }
       - alert: EtcdPeerUnreachable
         expr: sum by (job, instance, To) (rate(etcd_network_peer_sent_failures_total{job="etcd"}[5m])) > 0.05
         for: 10m

@@ -25,7 +25,8 @@ spec:
 {{- range regexFindAll "[0-9]+[hms]" $interval -1 }}
 {{- $seconds = add $seconds (mul (regexFind "[0-9]+" . | atoi) (get (dict "h" 3600 "m" 60 "s" 1) (regexFind "[hms]" .))) }}
 {{- end }}
-{{- $rules := $.Files.Get "files/alerts.yml"
+{{- $rules := print ($.Files.Get "files/alerts.yml") ($.Files.Get "files/replica-alert.yml")
+  | replace "REPLICAS" (toString (int $.Values.replicas))
   | replace `job="etcd"` (printf "job=%q,namespace=%q" $name $.Release.Namespace)
   | replace "> 2 * 86400" (printf "> 2 * %d" $seconds)
   | replace "is older than two days" (printf "is older than twice the interval of %s" $interval)

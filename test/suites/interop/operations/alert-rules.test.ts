@@ -73,6 +73,7 @@ const LAST_BACKUP = 'etcd_server_backup_last_success_timestamp_seconds'
 
 const CASES: Readonly<Record<string, Cases>> = {
   EtcdMemberDown: gauge('up', 0, 1),
+  EtcdNoMembers: { firing: [[]], silent: [[DOWN], [LEADER]] },
   EtcdPeerUnreachable: counter(`etcd_network_peer_sent_failures_total{${TO}}`, 15, 10),
   EtcdQuorumLost: {
     firing: [

@@ -120,6 +120,15 @@ describeWith(['helm'], 'the Helm chart', () => {
     expect(JSON.stringify(objects.get('PrometheusRule/db'))).toMatch(
       /> 2 \* 5400 .*twice the interval of 1h30m|twice the interval of 1h30m.*> 2 \* 5400 /,
     )
+    expect(objects.get('PrometheusRule/db')).toHaveProperty(
+      'spec.groups.0.rules',
+      expect.arrayContaining([
+        expect.objectContaining({
+          alert: 'EtcdMemberMissing',
+          expr: expect.stringMatching(/< 7$/),
+        }),
+      ]),
+    )
   })
 
   test.each<[string, object]>([
