@@ -6,7 +6,8 @@ import { join } from 'node:path'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 
 const { engines } = JSON.parse(readFileSync('package.json', 'utf8'))
-const needed = engines.node.replace('>=', '')
+const [, line20, line22] = /^\^(\S+) \|\| >=(\S+)$/.exec(engines.node) ?? []
+const needed = `${line22} or later, or ${line20} or a later 20.x`
 let directory = ''
 beforeAll(() => {
   mkdirSync('.tmp', { recursive: true })
@@ -22,15 +23,13 @@ const runAs = (version: string, program: string) => {
 }
 
 test.each([
-  'bin/etcd',
-  'bin/etcdctl',
-  'bin/etcdutl',
-])('%s names the required Node.js version', (program) => {
-  for (const old of ['18.19.1', '20.18.3']) {
-    const { status, stderr } = runAs(old, program)
-    expect(stderr).toBe(`This needs Node.js ${needed} or later: ${process.execPath} is ${old}\n`)
-    expect(status).toBe(1)
-  }
-  for (const known of [`${needed}.0`, '22.0.0'])
-    expect(runAs(known, program).stderr).not.toContain('needs')
+  ['bin/etcd', '18.19.1', `${line20}.0`],
+  ['bin/etcd', '21.7.3', '24.0.0'],
+  ['bin/etcdctl', '20.18.3', `${line22}.0`],
+  ['bin/etcdutl', '22.11.0', '23.0.0'],
+])('%s rejects Node.js %s, and accepts %s', (program, old, supported) => {
+  const { status, stderr } = runAs(old, program)
+  expect(stderr).toBe(`This needs Node.js ${needed}: ${process.execPath} is ${old}\n`)
+  expect(status).toBe(1)
+  expect(runAs(supported, program).stderr).not.toContain('needs')
 })
