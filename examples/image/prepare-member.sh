@@ -102,6 +102,12 @@ report_verdict() {
   lost=''
   if [ "$verdict" = warn ]; then lost=$choice; elif is_on volume "$choice"; then lost=$lost_wal; fi
   if [ -n "$lost" ]; then
+    # Only a member that already has data keeps serving, so that the steps can copy it.
+    if ! has_data "$choice" && ! is_proxy; then
+      remedy="Set $key to $target."
+      [ "$verdict" = warn ] || remedy='Remove the WAL directory setting, or set it to an absolute path on a volume.'
+      fail "cannot start, because $lost is not on your volume, and would be lost with the container. $remedy"
+    fi
     warn "$lost is not on your volume. Copy the data before you set $key or recreate the container."
     print_steps "$choice" >&2
   fi

@@ -17,8 +17,8 @@ read_settings() {
 # setting VARIABLE: the value of the variable or its flag; empty if neither is set.
 setting() { printf '%s\n' "$given_settings" | sed -n "/^$1=./h; \${x; s/^[^=]*=//p}"; }
 
-# unquoted_setting VARIABLE: the same without surrounding quotes, which etcd removes too.
-unquoted_setting() { setting "$1" | sed -E "s/^([\"'])(.*)\\1\$/\\2/"; }
+# unquoted_setting VARIABLE: the same without surrounding spaces and quotes, which etcd removes too.
+unquoted_setting() { setting "$1" | sed -E "s/^\\s+|\\s+\$//g; s/^([\"'])(.*)\\1\$/\\2/"; }
 
 # file_setting FILE KEY: the value of a key in YAML or JSON; empty if it is not set. Fails unless
 # the key occurs at most once and has a simple value, so that no caller acts on a misread file.
@@ -32,8 +32,9 @@ file_setting() (
   printf '%s\n' "$found"
 )
 
-# starts_member ARGUMENT...: false for subcommands, --help and --version.
+# starts_member ARGUMENT...: false for subcommands, --help, --version and --check-config.
 starts_member() {
   case ${1:--} in [!-]*) return 1 ;; esac
-  [ -z "$(setting 'ETCD_\(H\|HELP\)')" ] && [ "$(setting ETCD_VERSION)" != true ]
+  [ -z "$(setting 'ETCD_\(H\|HELP\)')" ] && [ "$(setting ETCD_VERSION)" != true ] &&
+    [ "$(setting ETCD_CHECK_CONFIG)" != true ]
 }

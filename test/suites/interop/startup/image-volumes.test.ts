@@ -33,6 +33,8 @@ const MEMBER_AT_TOP = 'data /data; mkdir data/member/snap'
 /** Runs a tool as process 1, and shows the arguments that it gets. */
 const AS_COMMAND = 'SHOW=yes unshare -pf'
 const WAL_FILE = '0000000000000000-0000000000000000.wal'
+const OFF_ETCD_DATA = 'volume /etcd-data; mkdir -p data/etcd/member'
+const OFF_VOLUME = /^etcd: cannot start, because \S+ is not on your volume.* to \/data\/\S+$/
 const MISSES = /^etcd: warning: \/a.db is not on your volume.* -w \/var\/lib\/etcd .*\n\/$/
 
 describeWith(['unshare'], "the image's data directory", () => {
@@ -62,12 +64,20 @@ describeWith(['unshare'], "the image's data directory", () => {
     [`data /a.etcd; config '{"name":"a","data-dir":""}'`, CONFIGURED, '/'],
     [`data /data a; config '{"name":"a #1","data-dir":"/data/a"}'`, CONFIGURED, '/'],
     ['root=rw', 'etcd --data-dir=', '/'],
-    ['root=rw; volume /data', 'etcd --name a', /warning: \/a.etcd is not on your volume.*\n\/$/s],
+    ['root=rw; volume /data', 'etcd --name a', OFF_VOLUME],
+    ['root=rw; volume /data', 'entrypoint --data-dir a', OFF_VOLUME],
+    ['root=rw; volume /data', `ETCD_DATA_DIR=' "/data/a"' etcd`, '/ "/data/a"'],
+    ['root=rw; volume /data', 'etcd --data-dir a --check-config', '/'],
+    [
+      'root=rw; volume /data; mkdir -p a.etcd/member',
+      'etcd --name a',
+      /warning: \/a.etcd is not on your volume.*\n\/$/s,
+    ],
     ['root=rw; volume /data; volume /var/lib/etcd', 'etcd', '/ /var/lib/etcd/default.etcd'],
     ['root=rw; volume /data', 'entrypoint', '/ /data/etcd'],
     ['root=rw; data /data etcd', 'etcd', /cannot start.*set ETCD_DATA_DIR to \/data\/etcd\./s],
     ['root=rw; data /data etcd; data /a.etcd', 'etcd --name a', /\/data\/etcd is not used.*\n\/$/],
-    ['root=rw; volume /data; config "name: a"', CONFIGURED, /warning.*\n\/$/s],
+    ['root=rw; volume /data; config "name: a"', CONFIGURED, OFF_VOLUME],
     ['volume /data; config "name: a"', CONFIGURED, /set data-dir in \/a.yml to \/data\/etcd\.$/],
     ['root=rw; volume /var/lib/etcd', 'etcdctl snapshot save a.db; exit', MISSES],
     ['root=rw; volume /var/lib/etcd', 'exec etcdctl snapshot save a.db', MISSES],
@@ -102,7 +112,11 @@ describeWith(['unshare'], "the image's data directory", () => {
     [`${ROOT_WITH_HOME}; config "data-dir: >-\\n  a"`, CONFIGURED, /cannot read data-dir.*\n\/$/],
     [ROOT_WITH_HOME, 'SHOW=yes ETCD_WAL_DIR=a etcd', /\n--wal-dir=\/var\/lib\/etcd\/a$/],
     [`${ROOT_WITH_HOME}; volume /a`, 'SHOW=yes etcd --wal-dir a', /^[^\n]*\n--wal-dir a$/],
-    ['root=rw; volume /data', 'entrypoint --wal-dir a', /warning: \/a is not on your volume/],
+    [
+      'root=rw; volume /data',
+      'entrypoint --wal-dir a',
+      /cannot start.* Remove the WAL directory setting/,
+    ],
     ['tmpfs /var/lib/etcd exec', 'entrypoint', '/ /var/lib/etcd/default.etcd'],
     ['tmpfs /var/lib/etcd exec; mkdir -p data/etcd/member', 'entrypoint', '/ /data/etcd'],
     [
@@ -132,8 +146,12 @@ describeWith(['unshare'], "the image's data directory", () => {
     ],
     [MEMBER_AT_TOP, 'entrypoint --proxy off', /cannot start/],
     [`root=rw; ${MEMBER_AT_TOP}; config "name: a"`, `ETCD_PROXY=on ${CONFIGURED}`, /cannot start/],
-    ['volume /data', 'entrypoint --data-dir one', /set --data-dir to \/data\/one,/],
-    ['volume /data', `entrypoint --data-dir "it's"`, /'\/data\/it'\\''s' &&/],
+    ['volume /data', 'entrypoint --data-dir one', /Set --data-dir to \/data\/one\.$/],
+    [
+      `volume /data; mkdir -p "var/lib/etcd/it's/member"`,
+      `entrypoint --data-dir "it's"`,
+      /'\/data\/it'\\''s' &&/,
+    ],
     ['volume /data; tmpfs /wal', 'entrypoint --wal-dir /wal', '/ /data/etcd'],
     [
       'mkdir -p data/etcd/member data/wal; data /bitnami etcd/data; mkdir bitnami/etcd/data/member/wal',
@@ -146,7 +164,7 @@ describeWith(['unshare'], "the image's data directory", () => {
       /default.etcd, set the WAL directory to \/var\/lib\/etcd\/wal, set ETCD_DATA_DIR to/,
     ],
     [
-      'root=rw; volume /data',
+      'root=rw; volume /data; mkdir -p default.etcd/member',
       'KUBERNETES_SERVICE_HOST=a etcd --wal-dir /data/wal',
       /kubectl .*\n.* remove the WAL directory setting,/,
     ],
@@ -174,7 +192,8 @@ describeWith(['unshare'], "the image's data directory", () => {
       /warning: \/var\/lib\/etcd\/b.etcd is not on your volume.*\n\/ \/var\/lib\/etcd\/b.etcd$/s,
     ],
     ['data /data etcd; mkdir -p data/member/snap', 'etcd', '/ /data/etcd'],
-    ['volume /etcd-data', 'KUBERNETES_SERVICE_HOST=a entrypoint', /For a single member, stop/],
+    ['volume /etcd-data', 'entrypoint', /cannot start.* Set ETCD_DATA_DIR to \/etcd-data\.$/],
+    [OFF_ETCD_DATA, 'KUBERNETES_SERVICE_HOST=a entrypoint', /For a single member, stop/],
     ['volume /etcd-data', 'etcdctl snapshot save a.db; exit', /warning: .* -w \/etcd-data /],
     [
       'volume /bitnami/etcd/data',
@@ -182,7 +201,7 @@ describeWith(['unshare'], "the image's data directory", () => {
       /warning: .* -w \/bitnami\/etcd\/data /,
     ],
     ['volume /bitnami/etcd', 'etcdctl snapshot save a.db; exit', /warning: .* -w \/bitnami\/etcd /],
-    ['volume /etcd-data', 'entrypoint', /&&\n +docker rm -f \S+ \|\| \{ docker unpause /],
+    [OFF_ETCD_DATA, 'entrypoint', /&&\n +docker rm -f \S+ \|\| \{ docker unpause /],
     [
       `${ROOT_WITH_HOME}; volume /mnt`,
       `${AS_COMMAND} etcdctl put snapshot mnt`,

@@ -53,6 +53,14 @@ async function replace(first: string, second: string): Promise<void> {
     docker run -d --name member --health-interval 1s --volumes-from old ${second}; docker rm old`)
 }
 
+/** Starts a container whose directory already counts as data, as it must if it is on no volume. */
+async function startIn(directory: string, line: string): Promise<void> {
+  await sh(`mkdir -p seed/member; chmod -R 777 seed
+    docker create --name member --health-interval 1s ${line}
+    docker cp seed member:${directory}; docker start member`)
+  await untilHealthy()
+}
+
 const untilStopped = (): Promise<boolean> =>
   untilReady('the member stops', async () => (await logs()).includes('etcd: cannot start'))
 
@@ -158,14 +166,14 @@ describe.skipIf(!canRun)('the image under Docker', () => {
         '-v store:/data --user 0 --entrypoint etcd $IMAGE --wal-dir /default.etcd/wal',
       ],
     ])('in %s: %s', async (directory, line) => {
-      await start(line)
+      await startIn(directory, line)
       await write()
       await expectStepsWork(directory, line.replace('--rm ', ''))
     })
 
     test('of a container that was killed', async () => {
       const line = '-v store:/data --user 0 --entrypoint etcd $IMAGE --name one'
-      await start(line)
+      await startIn('/one.etcd', line)
       await write()
       await sh('docker kill member')
       await expectStepsWork('/one.etcd', line)
@@ -174,7 +182,7 @@ describe.skipIf(!canRun)('the image under Docker', () => {
     test('in a pod', async () => {
       const line =
         '-e KUBERNETES_SERVICE_HOST=a -v store:/data --user 0 --entrypoint etcd $IMAGE --name one'
-      await start(line)
+      await startIn('/one.etcd', line)
       await write()
       await expectStepsWork('/one.etcd', line)
     })
@@ -224,7 +232,7 @@ describe.skipIf(!canRun)('the image under Docker', () => {
 
   test('a failed copy resumes the member', async () => {
     const line = '-v store:/etcd-data $IMAGE'
-    await start(line)
+    await startIn('/data/etcd', line)
     await write()
     await sh('docker exec member mkdir /etcd-data/member')
     await expect(followSteps('/data/etcd', line)).rejects.toThrow()
@@ -233,22 +241,20 @@ describe.skipIf(!canRun)('the image under Docker', () => {
 
   test('root members that bypass the entry point can share /data', async () => {
     const line = '-v shared:/data --user 0 --entrypoint etcd $IMAGE'
-    await start(`${line} --name one`)
+    await startIn('/one.etcd', `${line} --name one`)
     await write()
     await sh('docker rename member one')
-    await start(`${line} --name two`)
+    await startIn('/two.etcd', `${line} --name two`)
     expect(await read()).toBe('')
   })
 
   test('an upgrade keeps the anonymous volume, and warns about the unused one', async () => {
-    const variable = '-e ALLOW_NONE_AUTHENTICATION=no'
     await start(`-v unused:/bitnami/etcd ${OLD.image} --data-dir /data/etcd`)
     await write()
     await sh('docker stop member; docker rename member old')
-    await start(`--volumes-from old ${variable} $IMAGE`)
+    await start(`--volumes-from old $IMAGE`)
     expect(await read()).toBe('yes')
     expect(await logs()).toContain('/data/etcd is not on your volume')
-    expect(await logs()).toContain('set ETCD_ROOT_PASSWORD')
   })
 
   test.each([
@@ -270,6 +276,7 @@ describe.skipIf(!canRun)('the image under Docker', () => {
     ],
     ['-v "$PWD/new:/etcd-data" $IMAGE --data-dir /etcd-data', '--user 0'],
     ['-v "$PWD/new:/var/lib/etcd" $IMAGE --data-dir relative', '--user 0'],
+    ['-v store:/data $IMAGE --data-dir one', 'Set --data-dir to /data/one'],
     ['-e ALLOW_NONE_AUTHENTICATION=no $IMAGE', 'set ETCD_ROOT_PASSWORD'],
   ])('%s stops with "%s"', async (line, advice) => {
     expect(await failure(line)).toContain(advice)
