@@ -43,6 +43,7 @@ const OF_OTHER_PROGRAMS = new Set([
     'ignore-scripts',
     'allow-git',
     'ignore-engines',
+    'pipe',
     'arch',
     'all',
     'foreground-scripts',

@@ -19,6 +19,9 @@ export const usageText = `Usage:
   etcd --config-file
     Read all settings from this YAML file. Other flags and environment variables are then ignored.
 
+  etcd --check-config [flags]
+    Check the settings and the files that they name, and exit. Opens no port and changes nothing.
+
   etcd gateway start
     Run a TCP proxy for an etcd cluster.
 

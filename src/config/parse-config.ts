@@ -10,6 +10,13 @@ import { flagsText, usageText } from './help.js'
 import { flagErrorHint } from './hints/flag-error-hint.js'
 import { offendingFlag } from './hints/offending-flag.js'
 import { startHint, valueHint } from './hints/start-hint.js'
+import { missingProtection } from './protection/missing-protection.js'
+import {
+  fileRequests,
+  flagRequests,
+  type ProtectionRequest,
+  variableRequests,
+} from './protection/requests.js'
 import { buildConfig, type ServerConfig } from './server-config.js'
 import { readNotices, runNotices } from './setting-notices.js'
 import { parseCommandLine } from './sources/command-line.js'
@@ -17,7 +24,7 @@ import { applyConfigFile, type InvalidValue } from './sources/config-file.js'
 import { applyDefaultHost, type DetectHost } from './sources/default-host.js'
 import { applyDeprecatedFlags } from './sources/deprecated-flags.js'
 import { applyEnvironment, type Environment } from './sources/environment.js'
-import { ignoredSourceNotices } from './sources/ignored-sources.js'
+import { ignoredDataProblem, ignoredSourceNotices } from './sources/ignored-sources.js'
 import { applyLegacyAddresses } from './sources/legacy-addresses.js'
 import { type Notice, notice } from './sources/notice.js'
 import { Settings } from './sources/settings.js'
@@ -27,8 +34,13 @@ import { decodeConfigText } from './yaml/decode-file.js'
 
 /** What the process is to do after reading its configuration. */
 export type ConfigOutcome =
-  /** Log the notices and serve. */
-  | Readonly<{ kind: 'run'; config: ServerConfig; notices: readonly Notice[] }>
+  /** Log the notices and serve, or with `isCheckOnly` check the configuration's files and exit. */
+  | Readonly<{
+      kind: 'run'
+      config: ServerConfig
+      notices: readonly Notice[]
+      isCheckOnly: boolean
+    }>
   /** Print and exit. Nothing is logged. */
   | Readonly<{ kind: 'print'; stdout: string; stderr: string; exitCode: number }>
   /** Log the notices, print `stderr` if present, and exit. */
@@ -112,18 +124,26 @@ function clearInitialCluster(settings: Settings): void {
   if (isDefault && hasDiscovery && flag !== undefined) settings.set(flag, '')
 }
 
-interface Start {
-  readonly settings: Settings
+/** What is known before the variables or the file are applied. */
+interface Invocation {
+  readonly commandLine: Settings
+  readonly environment: Environment
   readonly detectHost: DetectHost
-  /** To be logged before anything else. */
-  readonly first: readonly Notice[]
   /** The log line with the command-line arguments. */
   readonly running: Notice
+  /** The protections that any source asks for. */
+  readonly requests: readonly ProtectionRequest[]
+}
+
+interface Start extends Invocation {
+  readonly settings: Settings
+  /** To be logged before anything else. */
+  readonly first: readonly Notice[]
   /** To be logged once the settings have passed validation. */
   readonly loaded: readonly Notice[]
 }
 
-/** Validates the settings: etcd's checks first, then those for unsupported features. */
+/** Validates the settings: etcd's checks first, then those for protections and features. */
 function conclude(start: Start): ConfigOutcome {
   const { settings, running, loaded } = start
   const first = [...start.first, ...readNotices(settings)]
@@ -148,6 +168,8 @@ function conclude(start: Start): ConfigOutcome {
     return { kind: 'refuse', notices: first, stderr, exitCode: 2 }
   }
   if (problem !== undefined) return refuse(verifyFailureNotices(problem.text))
+  const unprotected = missingProtection(start.requests, settings)
+  if (unprotected !== undefined) return refuse(verifyFailureNotices(unprotected))
   const hostNotices = applyDefaultHost(settings, start.detectHost)
   const startError = startProblem(settings)
   if (startError !== undefined) return refuseStart(startFailureNotices(startError))
@@ -164,7 +186,7 @@ function conclude(start: Start): ConfigOutcome {
     ...unmet,
     ...runNotices(settings, config),
   ]
-  return { kind: 'run', config, notices }
+  return { kind: 'run', config, notices, isCheckOnly: start.commandLine.get('check-config') }
 }
 
 /** etcd's error names only Go types. This names the value, and gives the advice of the flag. */
@@ -174,13 +196,8 @@ function invalidValueHint({ flag, text }: InvalidValue): string {
   return advice === undefined ? problem : `${problem}; ${advice}`
 }
 
-function parseFile(
-  path: string,
-  readFile: ReadFile,
-  detectHost: DetectHost,
-  running: Notice,
-  ignored: (file: Settings) => readonly Notice[],
-): ConfigOutcome {
+function parseFile(path: string, readFile: ReadFile, invocation: Invocation): ConfigOutcome {
+  const { commandLine, environment, running } = invocation
   const refuse = (error: string): ConfigOutcome => ({
     kind: 'refuse',
     notices: [running, ...verifyFailureNotices(error)],
@@ -208,14 +225,18 @@ function parseFile(
     case 'exit':
       return { kind: 'refuse', notices: [], stderr: read.stderr, exitCode: read.exitCode }
     case 'applied': {
+      const hiddenData = ignoredDataProblem(settings, commandLine, environment)
+      if (hiddenData !== undefined) return refuse(hiddenData)
       const message =
         'loaded server configuration, other configuration command line flags and ' +
         'environment variables will be ignored if provided'
       const unknown = read.unknownKeys.map((key) =>
         notice('warn', 'unrecognized key in the configuration file', { path, key }),
       )
-      const loaded = [notice('info', message, { path }), ...unknown, ...ignored(settings)]
-      return conclude({ settings, detectHost, first: [], running, loaded })
+      const ignored = ignoredSourceNotices(settings, commandLine, environment)
+      const loaded = [notice('info', message, { path }), ...unknown, ...ignored]
+      const requests = [...invocation.requests, ...fileRequests(read.file)]
+      return conclude({ ...invocation, requests, settings, first: [], loaded })
     }
   }
 }
@@ -259,8 +280,9 @@ export function parseServerConfig(
     return { kind: 'print', stdout: versionText(), stderr: '', exitCode: 0 }
   }
   const path = settings.get('config-file') || stripQuotes(environment.ETCD_CONFIG_FILE ?? '')
-  const ignored = (file: Settings) => ignoredSourceNotices(file, settings, environment)
-  if (path !== '') return parseFile(path, readFile, detectHost, running, ignored)
+  const requests = [...flagRequests(settings), ...variableRequests(environment)]
+  const invocation = { commandLine: settings, environment, detectHost, running, requests }
+  if (path !== '') return parseFile(path, readFile, invocation)
   const read = applyEnvironment(settings, environment)
   switch (read.kind) {
     case 'conflict':
@@ -268,6 +290,6 @@ export function parseServerConfig(
     case 'refused':
       return refuse([...read.notices, running, ...verifyFailureNotices(read.error)])
     case 'applied':
-      return conclude({ settings, detectHost, first: read.notices, running, loaded: [] })
+      return conclude({ ...invocation, settings, first: read.notices, loaded: [] })
   }
 }

@@ -5,7 +5,7 @@ import { deprecatedFlags, flagTable } from './flags/flag-table.js'
 import { legacyFlags, proxyFlags } from './flags/legacy.js'
 
 /** Flags that the embedding program controls: logging and process-level options. */
-const PROCESS_FLAGS = /^(config-file|version|logger|log-.*|enable-log-rotation)$/
+const PROCESS_FLAGS = /^(check-config|config-file|version|logger|log-.*|enable-log-rotation)$/
 const LEGACY_FLAGS: ReadonlySet<string> = new Set(
   [...proxyFlags, ...legacyFlags].map(({ name }) => name),
 )

@@ -4,6 +4,9 @@ import { failureText } from '../base/failure-text.js'
 import type { Command } from '../cli/command.js'
 import { type FlagValues, textFlag } from '../cli/flag.js'
 import { parseSubCommand } from '../cli/sub-command.js'
+import { subCommandProblem } from '../config/protection/missing-protection.js'
+import { endpointsProblem } from '../config/protection/tls-port.js'
+import type { Environment } from '../config/sources/environment.js'
 import { type DialUrl, parseDialUrl } from '../net/peer/http/dial-url.js'
 
 export interface ServiceFlags {
@@ -119,12 +122,32 @@ function flagsOf(values: FlagValues): ServiceFlags {
   }
 }
 
+/** Throws if a protection that a flag or variable asks for would not be in effect. */
+function checkProtection(flags: ServiceFlags, environment: Environment): void {
+  const { address, caFile, certFile, clientCertFile, members } = flags
+  const upstream = caFile !== '' ? '--etcd-cacert' : clientCertFile !== '' ? '--etcd-cert' : ''
+  const plain = endpointsProblem(
+    'etcd',
+    members.map(({ href }) => href),
+  )
+  if (upstream !== '' && plain !== undefined) throw new Error(`${upstream} ${plain}`)
+  const tls = ['cert-file', certFile !== ''] as const
+  const provides = { 'cert-file': tls, 'auto-tls': tls }
+  const problem = subCommandProblem({ command: 'discovery', address, provides }, environment)
+  if (problem !== undefined) throw new Error(problem)
+}
+
 /** Parses the arguments after `etcd discovery`. */
-export function parseServiceFlags(words: readonly string[]): ServiceFlagsOutcome {
+export function parseServiceFlags(
+  words: readonly string[],
+  environment: Environment = {},
+): ServiceFlagsOutcome {
   const outcome = parseSubCommand(discoveryCommand, words)
   if (outcome.kind === 'print') return outcome
   try {
-    return { kind: 'run', flags: flagsOf(outcome.values) }
+    const flags = flagsOf(outcome.values)
+    checkProtection(flags, environment)
+    return { kind: 'run', flags }
   } catch (error) {
     return { kind: 'print', stdout: '', stderr: `Error: ${failureText(error)}\n`, exitCode: 1 }
   }

@@ -6,6 +6,7 @@ import {
   yamlPath,
 } from '../../src/config/flags/flag-definition.js'
 import { flagGroups } from '../../src/config/flags/flag-table.js'
+import { protectiveFlags } from '../../src/config/protection/protective-settings.js'
 import { cell, generatedNotice, paragraphs, table } from './markdown.js'
 
 const code = (text: string): string => (text === '' ? '' : `\`${cell(text)}\``)
@@ -24,14 +25,15 @@ function effect(flag: FlagDefinition): string {
 }
 
 /** The versions of etcd that have a flag. */
-function versions({ since, until, firstRelease }: FlagDefinition): string {
-  if (since === undefined) return firstRelease ? `none (added in ${firstRelease})` : 'none'
+function versions({ since, until }: FlagDefinition): string {
+  if (since === undefined) return 'none'
   if (until === undefined) return `${since}+`
   return since === until ? since : `${since} to ${until}`
 }
 
 /** Descriptions of the flags that have no help text in the flag table. */
 const SPECIAL: Readonly<Record<string, string>> = {
+  'check-config': 'Check the settings and the files that they name, and exit.',
   'config-file': 'YAML file to read all settings from.',
   version: 'Print the version and exit.',
 }
@@ -73,7 +75,7 @@ You can give a setting in three ways:
 
 - As a flag: \`--name value\` or \`-name=value\`.
 - As an environment variable, such as \`ETCD_NAME\`. It is an error if a flag and its variable have different values.
-- As a key in the YAML file named by \`--config-file\`. With a configuration file, all other flags and variables are ignored. A warning lists those that would have changed a setting, except for variables whose key the file sets. Where a message or this manual recommends a flag or variable, set its key instead.
+- As a key in the YAML file named by \`--config-file\`. With a configuration file, all other flags and variables are ignored. The member fails to start if one of them asks for a [protection](#protective-settings) that the file lacks. A warning lists the others that would have changed a setting, except for variables whose key the file sets. Where a message or this manual recommends a flag or variable, set its key instead.
 
 For example, \`etcd --config-file etcd.yml\` starts a single member with TLS for clients from this file. Several URLs can be a comma-separated string, as in etcd, or a YAML list.
 
@@ -92,9 +94,28 @@ client-transport-security:
 
 In the tables below, a file key with a dot stands for nested maps: \`socket-options.reuse-port\` is the key \`reuse-port\` under \`socket-options\`. An empty cell means that the setting has no such variable or key.
 
-Quotes around the value of an environment variable are removed, because \`docker run --env-file\` passes them through. Data, WAL and backup directories and passwords keep their quotes. A carriage return at the end of a value, from a file with CRLF line endings, is removed too, except from a password or the name of an existing directory. A path or URL with quotes or spaces around it causes a warning.
+Quotes around the value of an environment variable are removed, because \`docker run --env-file\` passes them through. Passwords keep their quotes. A carriage return at the end of a value, from a file with CRLF line endings, is removed too, except from a password. The data, WAL and backup directories lose their quotes and surrounding spaces, also in a flag, unless a directory with that exact name exists. A path or URL with quotes or spaces around it causes a warning.
 
 Variables that only etcd 2 read, such as \`ETCD_ADDR\`, are ignored with a warning, as in etcd 3, because other programs use the same names. The corresponding flags still work.
+
+## Protective settings
+
+If a flag, a variable or any part of the configuration file asks for a protection that would not be in effect, the member fails to start. The error names the setting, its source and the remedy. The protective settings are ${protectiveFlags.map(({ name }) => code(`--${name}`)).join(', ')}.
+
+| Mistake | Example |
+| --- | --- |
+| The setting is ignored, and the file does not turn the protection on | \`ETCD_CLIENT_CERT_AUTH=true\` with \`--config-file\` |
+| Its key is misplaced, repeated, or in a later YAML document | \`client-cert-auth\` at the top level; a second \`client-transport-security\` section |
+| Its variable has another name, and that port has a certificate | \`ETCD_CA_FILE\`, which only etcd 2 read |
+| The listeners cannot enforce it | See [TLS](../operate/tls.md#settings-that-fail-the-start) |
+
+An empty value, or the default, asks for nothing. A member also fails to start if its file has no \`data-dir\`, and an ignored flag or variable names the only directory that has data.
+
+## Check a configuration
+
+\`etcd --check-config\` reads the flags, variables and configuration file as a start would. It also loads the certificates, keys, revocation lists and root password, and checks the backup recipients. It opens no port and writes no file, so it can run while the member does. Run it as the member's user.
+
+A valid configuration prints \`The configuration is valid.\` and exits with 0. Otherwise the error is on standard error, and the exit code is not 0. The check does not cover the data directory, the settings of the first bootstrap, or whether ports, log files and the backup location are available.
 
 ## Sizes and durations
 

@@ -97,7 +97,7 @@ async function serve(flags: ServiceFlags, log: ProcessLog): Promise<void> {
 
 /** Runs `etcd discovery serve`. Resolves once it is serving or has reported a startup error. */
 export async function runDiscovery(argv: readonly string[]): Promise<void> {
-  const outcome = parseServiceFlags(argv)
+  const outcome = parseServiceFlags(argv, process.env)
   if (outcome.kind === 'print') {
     printOutcome(outcome)
     return

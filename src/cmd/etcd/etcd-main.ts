@@ -41,7 +41,9 @@ export async function main(argv: readonly string[]): Promise<void> {
     printOutcome(outcome)
     return
   }
-  const log = openLog(outcome.kind === 'run' ? outcome.config.log : undefined)
+  // A check must not create the configured log files.
+  const isServing = outcome.kind === 'run' && !outcome.isCheckOnly
+  const log = openLog(isServing ? outcome.config.log : undefined)
   if (log === undefined) {
     process.exitCode = FAILED_EXIT_CODE
     return
@@ -50,6 +52,11 @@ export async function main(argv: readonly string[]): Promise<void> {
   if (outcome.kind === 'refuse') {
     writeError(outcome.stderr ?? '')
     process.exitCode = outcome.exitCode
+    return
+  }
+  if (outcome.isCheckOnly) {
+    const { runConfigCheck } = await import('./check-config.js')
+    await runConfigCheck(outcome.config, log)
     return
   }
   if (!outcome.config.runtimeTuning) disableRuntimeTuning()

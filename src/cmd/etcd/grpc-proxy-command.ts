@@ -115,16 +115,8 @@ async function listenIdentity(
 ): Promise<TlsIdentity | undefined> {
   let [certFile, keyFile] = [values.text('cert-file'), values.text('key-file')]
   const trustedCaFile = values.text('trusted-ca-file')
-  const isGiven = certFile !== '' || trustedCaFile !== ''
-  if (!isGiven && !values.isOn('auto-tls')) return undefined
-  if (isGiven && certFile === '')
-    throw new Error(`cannot listen on TLS for ${address}: KeyFile and CertFile are not presented`)
-  if (isGiven && trustedCaFile === '' && values.text('client-crl-file') !== '')
-    throw new Error(
-      '--client-crl-file needs a CA file: set --trusted-ca-file to the CA that signs the client ' +
-        'certificates',
-    )
-  if (!isGiven) {
+  if (certFile === '' && !values.isOn('auto-tls')) return undefined
+  if (certFile === '') {
     const made = await selfSignedCertificate({
       directory: join(values.text('data-dir'), 'fixtures', 'proxy'),
       hosts: [address.slice(0, address.lastIndexOf(':'))],
@@ -263,7 +255,7 @@ export async function runGrpcProxy(argv: readonly string[]): Promise<void> {
     return
   }
   const { values } = outcome
-  const problem = grpcProxyProblem(values)
+  const problem = grpcProxyProblem(values, process.env)
   if (problem !== undefined) {
     writeError(`${problem}\n`)
     process.exitCode = 1

@@ -7,7 +7,7 @@ import { installFailpoints } from '../../platform/failpoint-server.js'
 import { nodeDisk } from '../../platform/fs/disk.js'
 import { failureWithOwner } from '../../platform/fs/owner-hint.js'
 import type { ProcessLog } from '../../platform/log/log.js'
-import { checkMissingPassword, takeRootPassword } from '../../server/auth/root-password.js'
+import { missingPasswordProblem, takeRootPassword } from '../../server/auth/root-password.js'
 import { assertDataIsObsolete } from '../../server/bootstrap/forced-takeover.js'
 import {
   type DataDirectoryKind,
@@ -109,10 +109,11 @@ async function serveAsMember(
   })
   const served = withHealthSocket(config, process.env)
   const rootPassword = takeRootPassword(process.env)
-  if (rootPassword === undefined) {
-    const isNewCluster = kind === 'empty' && config.initialClusterState === 'new'
-    checkMissingPassword(process.env, isNewCluster, log)
-  }
+  const noAuthError = rootPassword === undefined ? missingPasswordProblem(process.env) : undefined
+  // A new cluster fails before it creates any data.
+  const isNewCluster = kind === 'empty' && config.initialClusterState === 'new'
+  if (noAuthError !== undefined && isNewCluster) throw new Error(noAuthError)
+  const auth = { rootPassword, noAuthError }
   server = await startOrRejoin({
     config,
     log,
@@ -123,7 +124,7 @@ async function serveAsMember(
       await assertDataIsObsolete(config, callOptions({ config, identities, log }))
     },
     start: (onEnd) =>
-      EtcdServer.start({ config: served, log, metrics, rootPassword, isAlone: true, onEnd }),
+      EtcdServer.start({ config: served, log, metrics, ...auth, isAlone: true, onEnd }),
   })
   const started = server
   stopOnSignals(() => started.stop(), log)

@@ -170,6 +170,7 @@ export async function startV2Proxy(start: V2ProxyStart): Promise<RunningV2Proxy>
     // Without a client certificate, the peer certificate is used for both.
     dial: dialOptions(config, isClientTlsEmpty ? peerTls : clientTls, clientTls.isAuto),
     ...pageRulesOf(config),
+    hostWhitelist: config.hostWhitelist,
     memoryBudget: new MemoryBudget(
       budgetBytes(memoryLimit(config.memoryLimitBytes) ?? DEFAULT_MEMORY_LIMIT_BYTES),
     ),

@@ -72,8 +72,6 @@ export interface FlagRow {
   readonly since?: EtcdVersion
   /** The last etcd version that has the flag. Omitted if etcd still has it. */
   readonly until?: EtcdVersion
-  /** For a flag that etcd lacks: the release that added it. Omitted if 1.0.0 has the flag. */
-  readonly firstRelease?: string
   /** Any other difference from etcd, as a full sentence. */
   readonly differs?: string
   /** The flag's names in earlier etcd versions, which are still accepted. */

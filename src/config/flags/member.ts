@@ -137,7 +137,6 @@ export const memberFlags = [
   {
     name: 'pressure-compaction-retention',
     kind: 'duration',
-    firstRelease: '1.1.0',
     default: '0s',
     help:
       'Compact the oldest history when this member nears its quota or its memory limit, but\n' +
@@ -278,5 +277,6 @@ export const memberFlags = [
     help: 'Comma-separated feature gates to enable or disable: Name=true|false.',
   },
   { name: 'config-file', kind: 'text', since: '3.4', yaml: false },
+  { name: 'check-config', kind: 'boolean', yaml: false, variable: 'unread' },
   { name: 'version', kind: 'boolean', since: '2.3', yaml: false },
 ] as const satisfies readonly FlagRow[]

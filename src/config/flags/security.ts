@@ -41,7 +41,8 @@ export const securityFlags = [
     name: 'client-crl-file',
     kind: 'text',
     since: '3.4',
-    yaml: false,
+    yaml: ['client-transport-security', 'crl-file'],
+    differs: 'etcd has no file key for this setting.',
     help: 'Revocation list for client certificates.',
   },
   {
@@ -146,7 +147,8 @@ export const securityFlags = [
     name: 'peer-crl-file',
     kind: 'text',
     since: '3.4',
-    yaml: false,
+    yaml: ['peer-transport-security', 'crl-file'],
+    differs: 'etcd has no file key for this setting.',
     help: 'Revocation list for peer certificates.',
   },
   {

@@ -113,26 +113,6 @@ function allowedProblem(tls: TlsConfig): string | undefined {
   )
 }
 
-/**
- * A TLS listener can check client certificates only against a CA file. Without one, etcd accepts
- * every certificate of a public CA, or ignores the allowed names and the revocation list.
- */
-function missingCaProblem(tls: TlsConfig, side: 'client' | 'peer'): string | undefined {
-  if (tls.trustedCaFile !== '') return undefined
-  const prefix = side === 'peer' ? 'peer-' : ''
-  const flag = Object.entries({
-    [`${prefix}client-cert-auth`]: tls.certAuth,
-    [`${side}-cert-allowed-cn`]: tls.allowedCommonNames.length > 0,
-    [`${side}-cert-allowed-hostname`]: tls.allowedHostnames.length > 0,
-    [`${side}-crl-file`]: tls.revocationListFile !== '',
-  }).find(([, isSet]) => isSet)?.[0]
-  return (
-    flag &&
-    `--${flag} needs a CA file: set --${prefix}trusted-ca-file to the CA that signs the ${side} ` +
-      `certificates (in a configuration file: ${side}-transport-security.trusted-ca-file)`
-  )
-}
-
 /** etcd's error message for the first unknown cipher suite. */
 function cipherProblem(names: readonly string[]): string | undefined {
   const unknown = names.find((name) => opensslCipherName(name) === undefined)
@@ -169,7 +149,7 @@ export function peerTlsProblem(settings: Settings): string | undefined {
     )
   }
   if (!hasFile(tls)) return undefined
-  return pairProblem(tls) ?? allowedProblem(tls) ?? (secure && missingCaProblem(tls, 'peer'))
+  return pairProblem(tls) ?? allowedProblem(tls)
 }
 
 /** What would keep the client and metrics listeners from starting, in etcd's order. */
@@ -197,15 +177,9 @@ export function clientTlsProblem(settings: Settings): string | undefined {
   if (hasSecureMetrics && isBare) {
     return 'client TLS key/cert (--cert-file, --key-file) must be provided for metrics secure url'
   }
-  if (secure === undefined)
-    return hasSecureMetrics ? (pairProblem(tls) ?? missingCaProblem(tls, 'client')) : undefined
+  if (secure === undefined) return hasSecureMetrics ? pairProblem(tls) : undefined
   const suites = settings.get('cipher-suites')
-  return (
-    pairProblem(tls) ??
-    allowedProblem(tls) ??
-    http2SuiteProblem(suites) ??
-    missingCaProblem(tls, 'client')
-  )
+  return pairProblem(tls) ?? allowedProblem(tls) ?? http2SuiteProblem(suites)
 }
 
 function plainUrlNotices(
@@ -232,7 +206,7 @@ function plainUrlNotices(
   return notices
 }
 
-/** Warnings about TLS settings that plain HTTP URLs leave without effect. */
+/** etcd's warnings for each plaintext URL that `missingProtection` allows despite TLS settings. */
 export function tlsNotices(settings: Settings): readonly Notice[] {
   const client = [...settings.get('listen-client-urls'), ...settings.get('listen-client-http-urls')]
   const hasBoth = (auto: boolean, tls: TlsConfig): boolean => auto && hasFile(tls)

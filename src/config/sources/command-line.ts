@@ -1,6 +1,7 @@
 import { type FlagSet, GO_FLAG, readFlagWords, UsageError } from '../../cli/flag-parser.js'
 import type { FlagDefinition } from '../flags/flag-definition.js'
 import { findFlag } from '../flags/flag-table.js'
+import { directoryName, isDirectoryFlag } from './directory-name.js'
 import type { Settings } from './settings.js'
 
 /** The result of parsing the command line. */
@@ -22,7 +23,7 @@ export function parseCommandLine(argv: readonly string[], settings: Settings): C
     // etcd rejects a separate word after a boolean flag. Here `true` and `false` are accepted.
     isSwitch: ({ kind }, next) =>
       kind === 'ignored' || (kind === 'boolean' && next !== 'true' && next !== 'false'),
-    set: (flag, text) => settings.setText(flag, text),
+    set: (flag, text) => settings.setText(flag, isDirectoryFlag(flag) ? directoryName(text) : text),
   }
   try {
     return { kind: 'parsed', words: readFlagWords(GO_FLAG, flagSet, argv).args }

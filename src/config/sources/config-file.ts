@@ -2,14 +2,19 @@ import { INT64, type IntegerRange, UINT32, UINT64 } from '../../cli/go-value.js'
 import { type FlagDefinition, type FlagKind, yamlPath } from '../flags/flag-definition.js'
 import { knownFlags } from '../flags/flag-table.js'
 import { parseServerUrls, uniqueUrls } from '../urls/server-url.js'
-import { parseGoYaml, type YamlMap, type YamlNode, YamlScalar } from '../yaml/go-yaml.js'
-import { misplacedProtection, type UnknownKey } from './misplaced-protection.js'
+import {
+  parseGoYaml,
+  type YamlFile,
+  type YamlMap,
+  type YamlNode,
+  YamlScalar,
+} from '../yaml/go-yaml.js'
 import { type FlagValue, parseFlagText, type Settings } from './settings.js'
 
 /** The result of reading the file. `exit` is for errors that etcd prints without its logger. */
 type ConfigFileOutcome =
   /** `unknownKeys` has the dotted paths of keys that match no setting. */
-  Readonly<{ kind: 'applied'; unknownKeys: readonly string[] }> | Refusal
+  Readonly<{ kind: 'applied'; unknownKeys: readonly string[]; file: YamlFile }> | Refusal
 type Refusal =
   | Readonly<{ kind: 'refused'; error: string; invalid?: InvalidValue | undefined }>
   | Readonly<{ kind: 'exit'; stderr: string; exitCode: number }>
@@ -159,7 +164,7 @@ type Found = Map<FlagDefinition, FlagValue>
 const isNull = (node: YamlNode): boolean => node instanceof YamlScalar && node.value === null
 
 /** Walks one map of the file in sorted key order. */
-function walk(map: YamlMap, prefix: string, found: Found, unknown: UnknownKey[]): void {
+function walk(map: YamlMap, prefix: string, found: Found, unknown: string[]): void {
   const entries = [...map].sort(([left], [right]) => (left < right ? -1 : 1))
   for (const [key, node] of entries) {
     const path = `${prefix}${key.toLowerCase()}`
@@ -173,7 +178,7 @@ function walk(map: YamlMap, prefix: string, found: Found, unknown: UnknownKey[])
       }
       walk(node, `${path}.`, found, unknown)
     } else {
-      unknown.push([`${prefix}${key}`, node])
+      unknown.push(`${prefix}${key}`)
     }
   }
 }
@@ -231,8 +236,8 @@ function applyText(flag: FlagDefinition, text: string, settings: Settings): Refu
 
 /**
  * Loads a YAML file into fresh `settings`. Keys are case-insensitive flag names, some in nested
- * maps. Unknown keys are only reported, unless they were meant to protect the member. Durations are
- * integer nanoseconds or strings. `null` keeps the default.
+ * maps. Unknown keys are only reported. Durations are integer nanoseconds or strings. `null` keeps
+ * the default.
  */
 export function applyConfigFile(text: string, settings: Settings): ConfigFileOutcome {
   const read = parseGoYaml(text, isTopLevelKey)
@@ -240,8 +245,8 @@ export function applyConfigFile(text: string, settings: Settings): ConfigFileOut
     return { kind: 'refused', error: `error converting YAML to JSON: ${read.problem}` }
   }
   const { root } = read
-  const unknown: UnknownKey[] = []
-  if (isNull(root)) return { kind: 'applied', unknownKeys: [] }
+  const unknown: string[] = []
+  if (isNull(root)) return { kind: 'applied', unknownKeys: [], file: read }
   const found: Found = new Map()
   try {
     if (!(root instanceof Map)) {
@@ -268,7 +273,5 @@ export function applyConfigFile(text: string, settings: Settings): ConfigFileOut
     const refusal = applyText(flag, read, settings)
     if (refusal !== undefined) return refusal
   }
-  const error = misplacedProtection(unknown, settings)
-  if (error !== undefined) return { kind: 'refused', error }
-  return { kind: 'applied', unknownKeys: unknown.map(([path]) => path) }
+  return { kind: 'applied', unknownKeys: unknown, file: read }
 }

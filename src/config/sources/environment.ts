@@ -1,9 +1,9 @@
-import { existsSync } from 'node:fs'
 import { redactArguments } from '../../base/format/redact-arguments.js'
 import { goQuote } from '../../cli/go-value.js'
 import { stripQuotes } from '../../cli/strip-quotes.js'
 import { environmentName, type FlagDefinition } from '../flags/flag-definition.js'
 import { type FlagName, findFlag, flagsInNameOrder } from '../flags/flag-table.js'
+import { directoryName, isDirectoryFlag } from './directory-name.js'
 import { type Notice, notice } from './notice.js'
 import type { Settings } from './settings.js'
 
@@ -17,21 +17,14 @@ const SHADOWED =
   'conflicting environment variable is shadowed by corresponding command-line flag ' +
   '(either unset environment variable or disable flag))'
 
-/**
- * Settings whose quotes are part of the value: passwords, and directories, because an existing
- * member may already have its data under the quoted name.
- */
-const DIRECTORIES: ReadonlySet<string> = new Set<FlagName>(['data-dir', 'wal-dir', 'backup-dir'])
+/** Settings whose quotes are part of the value. */
 const PASSWORDS: ReadonlySet<string> = new Set<FlagName>(['discovery-password', 'join-password'])
 
-const valueOfVariable = ({ name }: FlagDefinition, environment: Environment): string => {
-  const text = environment[environmentName(name)] ?? ''
-  const bare = stripQuotes(text)
-  const isBucket = name === 'backup-dir' && bare.startsWith('s3://')
-  if (PASSWORDS.has(name)) return text
-  if (!DIRECTORIES.has(name) || isBucket) return bare
-  // A file with CRLF line endings leaves a carriage return, which only an existing directory keeps.
-  return text.endsWith('\r') && !existsSync(text) ? text.slice(0, -1) : text
+/** The value of the flag's variable; empty if it is not set. */
+export function valueOfVariable(flag: FlagDefinition, environment: Environment): string {
+  const text = environment[environmentName(flag.name)] ?? ''
+  if (PASSWORDS.has(flag.name)) return text
+  return isDirectoryFlag(flag) ? directoryName(text) : stripQuotes(text)
 }
 
 /** The variables of this server and of the AWS SDK that name a path or URL. */

@@ -57,8 +57,14 @@ function leaveOutOf(text: string, isNeeded: IsNeeded): IsDroppable {
 /** Whether the content under a top-level key is needed. */
 export type IsNeeded = (key: string) => boolean
 
-/** The first YAML document; undefined if an end marker precedes any content. */
-export function firstDocumentLines(text: string, isNeeded: IsNeeded): string | undefined {
+/** The lines of a file that are parsed, and all others. */
+interface SplitFile {
+  readonly first: string
+  readonly skipped: string
+}
+
+/** Splits off the first YAML document; undefined if an end marker precedes any content. */
+export function firstDocumentLines(text: string, isNeeded: IsNeeded): SplitFile | undefined {
   const isDroppable = leaveOutOf(text, isNeeded)
   let isLeftOut = false
   const lines: string[] = []
@@ -69,7 +75,8 @@ export function firstDocumentLines(text: string, isNeeded: IsNeeded): string | u
   let textIndent: number | undefined
   let firstIndent: number | undefined
   let hasMarker = false
-  for (const line of text.split(/\r\n?|\n/)) {
+  const all = text.split(/\r\n?|\n/)
+  for (const line of all) {
     const marker = /^(---|\.\.\.)(?=\s|$)/.exec(line)?.[1]
     if (marker !== undefined) {
       if (marker === '...' && !hasMarker && firstIndent === undefined) return undefined
@@ -112,5 +119,7 @@ export function firstDocumentLines(text: string, isNeeded: IsNeeded): string | u
       scan(line, whole.length, state)
     }
   }
-  return lines.join('\n')
+  // A line that is left out, or that ends the document, has been replaced by an empty one.
+  const skipped = all.filter((_, at) => (lines[at] ?? '') === '')
+  return { first: lines.join('\n'), skipped: skipped.join('\n') }
 }

@@ -24,9 +24,22 @@ export class YamlScalar {
 export type YamlMap = ReadonlyMap<string, YamlNode>
 export type YamlNode = YamlScalar | YamlMap | readonly YamlNode[]
 
-/** The first document, or the first error in Go's style. */
+/** A value with its dotted path, which is empty for a whole document. */
+export type YamlEntry = readonly [path: string, value: YamlNode]
+
+/** The part of a file that counts, and the parts that etcd ignores. */
+export interface YamlFile {
+  /** The first document. */
+  readonly root: YamlNode
+  /** Its values that a later occurrence of their key has replaced. */
+  readonly overridden: readonly YamlEntry[]
+  /** The lines that were not parsed, for `readSkipped`. */
+  readonly skipped: string
+}
+
+/** The file, or the first error in Go's style. */
 type YamlOutcome =
-  | Readonly<{ kind: 'read'; root: YamlNode }>
+  | (Readonly<{ kind: 'read' }> & YamlFile)
   | Readonly<{ kind: 'refused'; problem: string }>
 
 /**
@@ -37,10 +50,18 @@ const ALIASED_NODES_MAX = 100_000
 /** Control characters, which Go's parser rejects anywhere. */
 const CONTROL = /[^\t\n\r\x20-\x7e\x85\xa0-\ufffd]/
 
+const PARSE_OPTIONS = {
+  version: '1.1',
+  schema: 'failsafe',
+  uniqueKeys: false,
+  logLevel: 'silent',
+} as const
+
 class YamlProblem extends Error {}
 
 /** Converts the package's nodes of one document to ours, resolving aliases. */
 class Reader {
+  readonly overridden: YamlEntry[] = []
   readonly #yaml: typeof Yaml
   readonly #document: Yaml.Document.Parsed
   readonly #open = new Set<Yaml.Node>()
@@ -54,14 +75,14 @@ class Reader {
     this.#bareEnd = text.endsWith('\n') ? Number.POSITIVE_INFINITY : text.length
   }
 
-  read(node: unknown): YamlNode {
+  read(node: unknown, path = ''): YamlNode {
     const { isAlias, isMap, isScalar, isSeq } = this.#yaml
     if (this.#open.size > 0 && ++this.#aliasedNodes > ALIASED_NODES_MAX)
       throw new YamlProblem('yaml: document contains excessive aliasing')
-    if (isAlias(node)) return this.#readAlias(node)
+    if (isAlias(node)) return this.#readAlias(node, path)
     if (isScalar(node)) return readScalar(node, this.#bareEnd)
-    if (isSeq(node)) return node.items.map((item) => this.read(item))
-    return isMap(node) ? this.#readMap(node) : new YamlScalar(null, '')
+    if (isSeq(node)) return node.items.map((item) => this.read(item, path))
+    return isMap(node) ? this.#readMap(node, path) : new YamlScalar(null, '')
   }
 
   #targetOf(alias: Yaml.Alias): Yaml.Node {
@@ -70,23 +91,34 @@ class Reader {
     throw new YamlProblem(`yaml: unknown anchor '${alias.source}' referenced`)
   }
 
-  #readAlias(alias: Yaml.Alias): YamlNode {
+  #readAlias(alias: Yaml.Alias, path: string): YamlNode {
     const target = this.#targetOf(alias)
     if (this.#open.has(target))
       throw new YamlProblem(`yaml: anchor '${alias.source}' value contains itself`)
     this.#open.add(target)
-    const read = this.read(target)
+    const read = this.read(target, path)
     this.#open.delete(target)
     return read
   }
 
   /** The last duplicate key wins. A `<<` merge inserts its keys at its own position. */
-  #readMap(map: Yaml.YAMLMap): YamlMap {
+  #readMap(map: Yaml.YAMLMap, path: string): YamlMap {
     const nodes = new Map<string, YamlNode>()
+    // Merged keys are defaults, so only a key that is written out counts as overridden.
+    const written: (readonly [key: string, path: string, value: YamlNode])[] = []
     for (const { key, value } of map.items) {
-      if (isMergeKey(key)) this.#merge(value, nodes)
-      else nodes.set(this.#readKey(key), this.read(value))
+      if (isMergeKey(key)) {
+        this.#merge(value, nodes, path)
+        continue
+      }
+      const name = this.#readKey(key)
+      const inner = `${path}${path && '.'}${name}`
+      const node = this.read(value, inner)
+      nodes.set(name, node)
+      written.push([name, inner, node])
     }
+    for (const [name, inner, node] of written)
+      if (nodes.get(name) !== node) this.overridden.push([inner, node])
     return nodes
   }
 
@@ -97,11 +129,11 @@ class Reader {
     return String(read.value)
   }
 
-  #merge(node: unknown, nodes: Map<string, YamlNode>): void {
+  #merge(node: unknown, nodes: Map<string, YamlNode>, path: string): void {
     // The first of several merged maps has priority, so it is written last.
     const maps = this.#yaml.isSeq(node) ? [...node.items].reverse() : [node]
     for (const map of maps) {
-      const read = this.read(map)
+      const read = this.read(map, path)
       if (!(read instanceof Map))
         throw new YamlProblem('yaml: map merge requires map or sequence of maps as the value')
       for (const [key, value] of read) nodes.set(key, value)
@@ -144,26 +176,45 @@ function readScalar(scalar: Yaml.Scalar, bareEnd: number): YamlScalar {
 export function parseGoYaml(text: string, isNeeded: IsNeeded = () => true): YamlOutcome {
   const refuse = (problem: string): YamlOutcome => ({ kind: 'refused', problem })
   if (CONTROL.test(text)) return refuse('yaml: control characters are not allowed')
-  const first = firstDocumentLines(text, isNeeded)
-  if (first === undefined) return refuse('yaml: did not find expected node content')
+  const split = firstDocumentLines(text, isNeeded)
+  if (split === undefined) return refuse('yaml: did not find expected node content')
+  const { first, skipped } = split
   const yaml = requireLater('yaml') as typeof Yaml
   const lines = new yaml.LineCounter()
-  const document = yaml.parseDocument(first, {
-    version: '1.1',
-    schema: 'failsafe',
-    uniqueKeys: false,
-    lineCounter: lines,
-    logLevel: 'silent',
-  })
+  const document = yaml.parseDocument(first, { ...PARSE_OPTIONS, lineCounter: lines })
   const [error] = document.errors
   if (error !== undefined) {
     const [message = ''] = error.message.split(/ at line \d+|:?\n/, 1)
     return refuse(`yaml: line ${lines.linePos(error.pos[0]).line}: ${message}`)
   }
   try {
-    return { kind: 'read', root: new Reader(yaml, document, first).read(document.contents) }
+    const reader = new Reader(yaml, document, first)
+    const root = reader.read(document.contents)
+    return { kind: 'read', root, overridden: reader.overridden, skipped }
   } catch (thrown) {
     if (thrown instanceof YamlProblem) return refuse(thrown.message)
     throw thrown
   }
+}
+
+/**
+ * The values in the lines that `parseGoYaml` has skipped. etcd accepts any text there, so errors are
+ * ignored, and each top-level key is read by itself.
+ */
+export function readSkipped(text: string): readonly YamlEntry[] {
+  const yaml = requireLater('yaml') as typeof Yaml
+  return yaml.parseAllDocuments(text, PARSE_OPTIONS).flatMap((document) => {
+    const { contents } = document
+    const pairs = yaml.isMap(contents) ? contents.items : [{ key: '', value: contents }]
+    const reader = new Reader(yaml, document, text)
+    const entries = pairs.flatMap(({ key, value }): readonly YamlEntry[] => {
+      try {
+        return [[String(key), reader.read(value, String(key))]]
+      } catch (thrown) {
+        if (thrown instanceof YamlProblem) return []
+        throw thrown
+      }
+    })
+    return [...entries, ...reader.overridden]
+  })
 }

@@ -11,6 +11,9 @@ import {
 } from '../../cli/flag.js'
 import { goQuote, INT64 } from '../../cli/go-value.js'
 import { parseCount } from '../../config/flags/number-spellings.js'
+import { subCommandProblem } from '../../config/protection/missing-protection.js'
+import { endpointsProblem } from '../../config/protection/tls-port.js'
+import type { Environment } from '../../config/sources/environment.js'
 
 /** `etcd grpc-proxy`. */
 export const grpcProxyCommand: Command<true> = {
@@ -110,8 +113,8 @@ export const grpcProxyCommand: Command<true> = {
   ],
 }
 
-/** Validates the flags as etcd does. Returns the error message, or `undefined`. */
-export function grpcProxyProblem(values: FlagValues): string | undefined {
+/** Validates the flags, first as etcd does. Returns the error message, or `undefined`. */
+export function grpcProxyProblem(values: FlagValues, environment: Environment): string | undefined {
   const prefix = values.text('resolver-prefix')
   const ttl = values.number('resolver-ttl')
   const advertised = values.text('advertise-client-url')
@@ -124,7 +127,32 @@ export function grpcProxyProblem(values: FlagValues): string | undefined {
   const limit = goQuote(values.text('memory-limit'))
   if (memoryLimitOf(values) === undefined)
     return `invalid memory-limit ${limit}: write it as 512MiB or in bytes`
-  return tlsProblem(values)
+  return tlsProblem(values) ?? missingProtection(values, environment)
+}
+
+/** Why a protection that a flag or variable asks for would not be in effect. */
+function missingProtection(values: FlagValues, environment: Environment): string | undefined {
+  const has = (name: string): boolean => values.text(name) !== ''
+  const hasTls = has('cert-file') || values.isOn('auto-tls')
+  const needsFiles = ['trusted-ca-file', 'client-crl-file'].find(has)
+  if (needsFiles !== undefined && !has('cert-file'))
+    return `--${needsFiles} has no effect without --cert-file and --key-file: set them, or remove it`
+  if (has('client-crl-file') && !has('trusted-ca-file'))
+    return '--client-crl-file needs a CA file: set --trusted-ca-file to the CA that signs the client certificates'
+  if (/^https:/i.test(values.text('metrics-addr')) && !hasTls)
+    return '--metrics-addr is an https URL: set --cert-file and --key-file, or --auto-tls'
+  const upstream = has('discovery-srv') ? undefined : ['cacert', 'cert'].find(has)
+  const plain = upstream && endpointsProblem('endpoints', values.list('endpoints'))
+  if (plain !== undefined) return `--${upstream} ${plain}`
+  const provides = {
+    'cert-file': ['cert-file', hasTls],
+    'auto-tls': ['auto-tls', hasTls],
+    'trusted-ca-file': ['trusted-ca-file', has('trusted-ca-file')],
+    'client-cert-auth': ['trusted-ca-file', has('trusted-ca-file')],
+    'client-crl-file': ['client-crl-file', has('client-crl-file')],
+  } as const
+  const address = values.text('listen-addr')
+  return subCommandProblem({ command: 'grpc-proxy', address, provides }, environment)
 }
 
 /** `--memory-limit` in bytes; undefined if it is invalid. */

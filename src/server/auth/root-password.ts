@@ -39,22 +39,16 @@ export function takeRootPassword(environment: NodeJS.ProcessEnv): string | undef
 }
 
 /**
- * Call this for a start without a root password. Throws if ALLOW_NONE_AUTHENTICATION forbids such a
- * start. A member of an existing cluster only logs a warning, because that cluster may have
- * authentication enabled, and must stay available.
+ * For a start without a root password: the error if ALLOW_NONE_AUTHENTICATION forbids serving while
+ * authentication is disabled.
  */
-export function checkMissingPassword(
-  environment: NodeJS.ProcessEnv,
-  isNewCluster: boolean,
-  log: Log,
-): void {
+export function missingPasswordProblem(environment: NodeJS.ProcessEnv): string | undefined {
   const value = stripQuotes(environment[NO_AUTH_VARIABLE] ?? '').trim()
-  if (value === '' || YES.test(value)) return
-  const problem =
+  if (value === '' || YES.test(value)) return undefined
+  return (
     `${NO_AUTH_VARIABLE}=${value} needs a root password: set ${VARIABLE}, or ` +
     `${NO_AUTH_VARIABLE}=yes to run without authentication`
-  if (isNewCluster) throw new Error(problem)
-  log.warn('clients need no password unless authentication is already enabled', { problem })
+  )
 }
 
 interface RootAuthOptions {

@@ -17,6 +17,7 @@ const SHOWN_IN: Readonly<Record<string, string>> = {
   'backup/encoded-backups': 'backup-compression backup-encryption-recipients',
   'backup/point-in-time': 'backup-retention',
   'config/sources/config-file': 'config-file',
+  'cmd/etcd/check-config': 'check-config',
   'config/sections/join': 'join-user join-password',
   'config/sources/legacy-addresses': 'ca-file peer-ca-file',
   'config/verify-settings': 'logger experimental-auto-compaction-retention',

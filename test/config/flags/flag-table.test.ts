@@ -69,7 +69,10 @@ describe('command line, environment and file mean the same', () => {
       (inner, key) => ({ [key]: inner }),
       yamlValue(flag, text),
     )
-    expect(applyConfigFile(stringify(node), file)).toEqual({ kind: 'applied', unknownKeys: [] })
+    expect(applyConfigFile(stringify(node), file)).toMatchObject({
+      kind: 'applied',
+      unknownKeys: [],
+    })
     expect(file.get(flag.name)).toEqual(line.get(flag.name))
   })
 })

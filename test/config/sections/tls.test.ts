@@ -10,23 +10,19 @@ test('a trusted CA alone does not enable certificate authentication', () => {
   const trusting = configOf(given([...files, ...authority]))
   expect(trusting.clientTls).toMatchObject({ trustedCaFile: 'a', certAuth: false })
   expect(trusting.peerTls).toMatchObject({ trustedCaFile: 'b', certAuth: false })
-  const asking = configOf(given([...files, ...authority, '--client-cert-auth']))
-  expect(asking.clientTls.certAuth).toBe(true)
-  expect(asking.peerTls.certAuth).toBe(false)
+  const asking = configOf(given([...files, ...authority, '--peer-client-cert-auth']))
+  expect(asking.clientTls.certAuth).toBe(false)
+  expect(asking.peerTls.certAuth).toBe(true)
 })
 
-test('a listener with automatic TLS requests no client certificate', () => {
-  const auto = ['--auto-tls', '--peer-auto-tls', '--client-cert-auth', '--peer-client-cert-auth']
-  const authorities = ['--trusted-ca-file=a', '--peer-trusted-ca-file=b', '--client-crl-file=r']
-  const { clientTls, peerTls } = configOf(
-    given([...auto, ...authorities, '--peer-cert-allowed-cn=x', '--peer-crl-file=r']),
-  )
-  const none = { isAuto: true, trustedCaFile: '', certAuth: false, revocationListFile: '' }
-  expect(clientTls).toMatchObject(none)
-  expect(peerTls).toMatchObject({ ...none, allowedCommonNames: [] })
-  // Certificate files take precedence, along with all certificate settings.
+test('automatic TLS applies only without certificate files', () => {
+  const auto = ['--auto-tls', '--peer-auto-tls']
+  const authorities = ['--trusted-ca-file=a', '--peer-trusted-ca-file=b', '--peer-client-cert-auth']
+  const generated = configOf(given(auto))
+  expect([generated.clientTls.isAuto, generated.peerTls.isAuto]).toEqual([true, true])
   const both = configOf(given([...auto, ...authorities, ...files]))
-  expect(both.clientTls).toMatchObject({ isAuto: false, trustedCaFile: 'a', certAuth: true })
+  expect(both.clientTls).toMatchObject({ isAuto: false, trustedCaFile: 'a' })
+  expect(both.peerTls).toMatchObject({ isAuto: false, trustedCaFile: 'b', certAuth: true })
 })
 
 const SECURE = 'https://127.0.0.1:4000'
@@ -52,6 +48,7 @@ test.each([
     `${flag.split('=')[0]} needs a CA file: set ${prefix}trusted-ca-file`,
   )
   expect(given([flag, ...listeners, ...pair, `${prefix}trusted-ca-file=a`]).kind).toBe('run')
-  expect(given([flag, ...listeners, `${prefix}auto-tls`]).kind).toBe('run')
-  expect(given([flag, ...pair]).kind).toBe('run')
+  expect(errorOf(given([flag, ...listeners, `${prefix}auto-tls`]))).toContain(
+    `has no effect with ${prefix}auto-tls`,
+  )
 })

@@ -93,11 +93,11 @@ test('a file overrides all flags and variables, and logs that', () => {
 })
 
 test.each<readonly [argv: string[], variables: Record<string, string>, ignored: string[]]>([
-  [['--enable-v2=false'], {}, ['--enable-v2 (key enable-v2)']],
-  [[], { ETCD_ENABLE_V2: 'false' }, ['ETCD_ENABLE_V2 (key enable-v2)']],
+  [['--pre-vote=false'], {}, ['--pre-vote (key pre-vote)']],
+  [[], { ETCD_PRE_VOTE: 'false' }, ['ETCD_PRE_VOTE (key pre-vote)']],
   [['--name=other'], {}, ['--name (key name)']],
   [['--key-file=k'], {}, ['--key-file (key client-transport-security.key-file)']],
-  [[], { ETCD_CLIENT_CRL_FILE: 'crl.pem' }, ['ETCD_CLIENT_CRL_FILE (has no key)']],
+  [[], { ETCD_RAFT_READ_TIMEOUT: '9s' }, ['ETCD_RAFT_READ_TIMEOUT (has no key)']],
   [[], { ETCD_JOIN_TOKEN: 'secret' }, ['ETCD_JOIN_TOKEN (key join-token)']],
   [['--name=file', '--enable-v2'], { ETCD_AUTO_REPAIR: 'true', ETCD_JOIN: '' }, []],
   [
@@ -108,7 +108,7 @@ test.each<readonly [argv: string[], variables: Record<string, string>, ignored: 
 ])('with a file, %j and %j cause a warning only if they would change something', (argv, variables, ignored) => {
   const outcome = given(['--config-file=c.yml', ...argv], variables, { 'c.yml': 'name: file' })
   const notices = outcome.kind === 'run' ? outcome.notices : []
-  expect(configOf(outcome).enableV2).toBe(true)
+  expect(configOf(outcome).preVote).toBe(true)
   expect(notices.find(({ fields }) => 'ignored' in fields)?.fields.ignored ?? []).toEqual(ignored)
 })
 

@@ -52,7 +52,7 @@ test.each(['a', 'B'])('a flag and a conflicting variable (%j) are fatal', (text)
   ])
 })
 
-test('quotes from a Docker env file are stripped, except from directories and passwords', () => {
+test('quotes from a Docker env file are stripped', () => {
   const lines = {
     ETCD_NAME: '"n2"',
     ETCD_INITIAL_CLUSTER: '"n1=http://127.0.0.1:1,n2=http://127.0.0.1:2"',
@@ -65,9 +65,8 @@ test('quotes from a Docker env file are stripped, except from directories and pa
     name,
     text.replace(/^.(.*?).\r?$/, '$1'),
   ])
-  const expected = { ...Object.fromEntries(bare), ETCD_DATA_DIR: lines.ETCD_DATA_DIR }
-  expect(configOf(given([], lines))).toEqual(configOf(given([], expected)))
-  expect(configOf(given([], lines)).dataDir).toBe('"n2"')
+  expect(configOf(given([], lines))).toEqual(configOf(given([], Object.fromEntries(bare))))
+  expect(configOf(given([], lines)).dataDir).toBe('n2')
 })
 
 test('a newer variable takes precedence over its older name', () => {
@@ -181,7 +180,7 @@ test('a path or URL with quotes or spaces gets a warning, and a quoted bucket st
     .map(({ fields }) => fields)
   expect(warnings).toMatchObject([
     { 'environment-variable': 'ETCD_BACKUP_DIR', effect: 'they were removed' },
-    { 'environment-variable': 'ETCD_DATA_DIR', effect: 'they are part of the value' },
+    { 'environment-variable': 'ETCD_DATA_DIR', effect: 'they were removed' },
     { 'environment-variable': 'AWS_ENDPOINT_URL', effect: 'they are part of the value' },
   ])
   expect(configOf(outcome).backups?.location).toBe('s3://backups/etcd')
@@ -201,5 +200,21 @@ test.skipIf(process.platform === 'win32')(
       { fields: { 'environment-variable': 'ETCD_DATA_DIR', effect: 'it was removed' } },
       { fields: { 'environment-variable': 'ETCD_WAL_DIR', effect: 'it is part of the value' } },
     ])
+  },
+)
+
+test.skipIf(process.platform === 'win32')(
+  'only an existing directory keeps quotes and spaces',
+  () => {
+    const parent = mkdtempSync(join(tmpdir(), 'etcd-quotes-'))
+    onTestFinished(() => rmSync(parent, { recursive: true }))
+    for (const text of ['"/data"', "'/data'", ' /data', '"/data" \r']) {
+      expect(configOf(given([], { ETCD_DATA_DIR: text })).dataDir).toBe('/data')
+      expect(configOf(given([`--wal-dir=${text}`], { ETCD_WAL_DIR: text })).walDir).toBe('/data')
+    }
+    const used = join(parent, 'data ')
+    mkdirSync(used)
+    expect(configOf(given([], { ETCD_DATA_DIR: `${used}\r` })).dataDir).toBe(used)
+    expect(configOf(given([`--data-dir=${used}`])).dataDir).toBe(used)
   },
 )

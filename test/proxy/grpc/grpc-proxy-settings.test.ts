@@ -7,7 +7,7 @@ import { grpcProxyCommand, grpcProxyProblem } from '../../../src/proxy/grpc/grpc
 function problem(...words: readonly string[]): string | undefined {
   const outcome = parseSubCommand(grpcProxyCommand, ['start', ...words])
   if (outcome.kind !== 'run') throw new Error(outcome.stderr)
-  return grpcProxyProblem(outcome.values)
+  return grpcProxyProblem(outcome.values, {})
 }
 
 test('the defaults are valid', () => {

@@ -10,7 +10,7 @@ import { parseServerConfig } from '../../../src/config/parse-config.js'
 import type { ClientChannel } from '../../../src/net/grpc/client-channel.js'
 import {
   bootstrapRootAuth,
-  checkMissingPassword,
+  missingPasswordProblem,
   takeRootPassword,
 } from '../../../src/server/auth/root-password.js'
 import type * as Server from '../../../src/server/etcd-server.js'
@@ -34,7 +34,7 @@ beforeAll(() => {
 })
 afterAll(() => rmSync(directory, { recursive: true, force: true }))
 
-function start(rootPassword?: string): Promise<Server.EtcdServer> {
+function start(rootPassword?: string, noAuthError?: string): Promise<Server.EtcdServer> {
   const url = 'http://127.0.0.1:0'
   const outcome = parseServerConfig(
     [
@@ -48,7 +48,7 @@ function start(rootPassword?: string): Promise<Server.EtcdServer> {
   )
   if (outcome.kind !== 'run') throw new Error(JSON.stringify(outcome))
   const config = withHealthSocket(outcome.config, { HEALTH_SOCKET: join(directory, 'health.sock') })
-  return EtcdServer.start({ config, log, rootPassword, onEnd: () => undefined })
+  return EtcdServer.start({ config, log, rootPassword, noAuthError, onEnd: () => undefined })
 }
 
 test('enables authentication before it serves, also with existing data', async () => {
@@ -61,6 +61,7 @@ test('enables authentication before it serves, also with existing data', async (
   await fetch(`${v2}/users/root`, { method: 'PUT', body: '{"user":"root","password":"v2"}' })
   expect((await fetch(`${v2}/enable`, { method: 'PUT' })).status).toBe(200)
   await open.stop()
+  await expect(start(undefined, 'set a password')).rejects.toThrow('set a password')
 
   for (const password of [PASSWORD, 'another one, which comes too late']) {
     const server = await start(password)
@@ -72,6 +73,7 @@ test('enables authentication before it serves, also with existing data', async (
     await Promise.all([stranger.close(), root.close()])
     await server.stop()
   }
+  await (await start(undefined, 'set a password')).stop()
   expect(lines.join('\n')).not.toContain(PASSWORD)
 })
 
@@ -91,14 +93,12 @@ test('an empty password is rejected unless ALLOW_NONE_AUTHENTICATION is set', ()
   expect(takeRootPassword(open)).toBeUndefined()
 })
 
-test('ALLOW_NONE_AUTHENTICATION=no stops a new cluster, and warns in an existing one', () => {
-  const check = (value: string | undefined, isNewCluster: boolean) =>
-    checkMissingPassword({ ALLOW_NONE_AUTHENTICATION: value }, isNewCluster, log)
-  lines.length = 0
-  for (const value of [undefined, '', 'yes', '"yes"', 'True']) check(value, true)
-  expect(() => check('no', true)).toThrow('set ETCD_ROOT_PASSWORD')
-  check('no', false)
-  expect(lines).toEqual([expect.stringContaining('set ETCD_ROOT_PASSWORD')])
+test('only ALLOW_NONE_AUTHENTICATION=no asks for authentication', () => {
+  const problem = (value: string | undefined) =>
+    missingPasswordProblem({ ALLOW_NONE_AUTHENTICATION: value })
+  for (const value of [undefined, '', 'yes', '"yes"', 'True'])
+    expect(problem(value)).toBeUndefined()
+  expect(problem('no')).toContain('set ETCD_ROOT_PASSWORD')
 })
 
 test.each([

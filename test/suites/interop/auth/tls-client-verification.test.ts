@@ -86,10 +86,7 @@ describeWith(['daemon', 'etcd-3.5'], 'TLS client verification', () => {
         ...[...own, ...peer, ...trusted('intermediate.pem'), ...peerTrusted('root.pem'), ...asking],
         ...['--client-cert-allowed-hostname', 'good.test', '--peer-cert-allowed-cn', 'good'],
       ],
-      automatic: [
-        ...['--auto-tls', '--peer-auto-tls', ...asking],
-        ...[...trusted('root.pem'), ...peerTrusted('root.pem')],
-      ],
+      automatic: ['--auto-tls', '--peer-auto-tls'],
     }
   }
 

@@ -121,8 +121,7 @@ for (const kinds of [['ours', 'ours', 'ours'] as const, ['etcd', 'ours', 'ours']
 
 describeWith(['daemon', 'etcdctl'], '--auto-tls and --peer-auto-tls', () => {
   test('three members with self-signed certificates form a cluster', async () => {
-    // The client-cert-auth flags have no effect with automatic TLS.
-    const flags = ['--auto-tls', '--peer-auto-tls', '--client-cert-auth', '--peer-client-cert-auth']
+    const flags = ['--auto-tls', '--peer-auto-tls']
     const cluster = new Cluster({ name: 'auto-tls', scheme: 'https', flags })
     try {
       await cluster.startAll(['ours', 'ours', 'ours'])
