@@ -58,6 +58,7 @@ export async function runConfigCheck(config: ServerConfig, log: ProcessLog): Pro
   try {
     await checkConfig(config, process.env, log)
     process.stdout.write('The configuration is valid.\n')
+    process.exitCode = 0
   } catch (error) {
     log.warn('failed to verify flags', { error: failureWithOwner(error) })
     process.exitCode = FAILED_EXIT_CODE
