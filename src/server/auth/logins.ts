@@ -1,6 +1,6 @@
 import type { Metrics } from '../../api/ops/metrics.js'
-import { LoginThrottle } from '../../api/v3/auth/login-throttle.js'
 import type { ServerConfig } from '../../config/server-config.js'
+import { LoginThrottle } from '../../platform/passwords/login-throttle.js'
 import type { Clock } from '../../ports/clock.js'
 import type { Log } from '../../ports/log.js'
 
@@ -11,7 +11,7 @@ interface LoginOptions {
   readonly metrics: Metrics
 }
 
-/** Creates the throttle for the passwords of v3 users, which both APIs share, and its metrics. */
+/** Creates the throttle for the passwords of v2 and v3 users, and its metrics. */
 export function createLoginThrottle({ config, clock, log, metrics }: LoginOptions): LoginThrottle {
   const nowMs = (): number => clock.monotonicMs()
   const logins = new LoginThrottle(config.authFailureDelayMs, nowMs, (user, address) =>

@@ -1,7 +1,8 @@
 import type { V3Administrators } from '../../api/v2/authorization.js'
 import { accessByIdentity, type IdentityOptions } from '../../api/v3/auth/identity.js'
-import { type PasswordContext, verifyPassword } from '../../api/v3/auth/verify-password.js'
+import { v3Login } from '../../api/v3/auth/v3-login.js'
 import type { ErrorCode } from '../../base/errors.js'
+import { type PasswordContext, verifyPassword } from '../../platform/passwords/verify-password.js'
 import type { CallContext } from '../../ports/rpc.js'
 
 const DENIALS: readonly ErrorCode[] = ['AUTH_FAILED', 'NO_PASSWORD_USER', 'AUTH_NOT_ENABLED']
@@ -16,7 +17,7 @@ export function v3Administrators(
     checkPassword: (name, password, client) =>
       new Promise((resolve) =>
         // Any user's password is checked, so that the latency does not reveal who has the role.
-        verifyPassword(context, { name, password }, client, (refusal) => {
+        verifyPassword(context, v3Login(member, { name, password }), client, (refusal) => {
           if (refusal === undefined) resolve(member.auth.isAdmin(name) ? 'allowed' : 'denied')
           else resolve(DENIALS.includes(refusal) ? 'denied' : 'overloaded')
         }),

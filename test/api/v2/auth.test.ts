@@ -4,9 +4,11 @@
 import { once } from 'node:events'
 import { type AddressInfo, connect } from 'node:net'
 import { PassThrough } from 'node:stream'
+import { hashSync } from 'bcryptjs'
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest'
 import { AuthStore } from '../../../src/api/v2/auth-store.js'
 import { Access } from '../../../src/api/v2/authorization.js'
+import { errors } from '../../../src/base/errors.js'
 import { createV2Error } from '../../../src/base/v2/errors.js'
 import { parseBasicAuth } from '../../../src/net/http1/request/basic-auth.js'
 import type { Requester } from '../../../src/net/http1/response/reply.js'
@@ -242,14 +244,11 @@ describe('enforcement', () => {
     const { port } = server.sockets.address() as AddressInfo
     const socket = connect(port, '127.0.0.1')
     await once(socket, 'connect')
-    const { checkPassword } = AuthStore.prototype
     const left = new Promise<void>((resolve) => socket.once('close', () => resolve()))
-    const checked = vi.spyOn(AuthStore.prototype, 'checkPassword')
-    checked.mockImplementationOnce(async function (this: AuthStore, ...given) {
+    const checked = vi.spyOn(server.passwords, 'check')
+    checked.mockImplementationOnce((_hash, _password, done) => {
       socket.destroy()
-      await left
-      await new Promise((resolve) => setTimeout(resolve, 50))
-      return checkPassword.apply(this, given)
+      void left.then(() => setTimeout(done, 50, { kind: 'checked', isRight: true }))
     })
     const head = `GET /v2/keys/?wait=true HTTP/1.1\r\nHost: x\r\n${more}`
     socket.write(`${head}Authorization: ${basic('root:pr')}\r\n\r\n`)
@@ -357,6 +356,26 @@ test('a quorum read on a lagging member is checked again after it has caught up'
   expect((await ask('GET', '/v2/keys/?quorum=true', { who: 'root:v3' })).status).toBe(200)
 })
 
+test('wrong passwords are throttled, under every spelling of the user', async () => {
+  await enable()
+  for (const name of ['root', 'root/', './root', 'x/../root', '/root'])
+    expect((await ask('GET', '/v2/keys/', { who: `${name}:not ${name}` })).status).toBe(401)
+  const waitMs = vi.spyOn(server.logins, 'waitMs')
+  await ask('GET', '/v2/keys/', { who: 'root:x' })
+  const [name = '', address = ''] = waitMs.mock.calls[0] ?? []
+  expect(server.logins.isThrottled(name, address)).toBe(true)
+  waitMs.mockReturnValueOnce(undefined)
+  expect((await ask('GET', '/v2/keys/', { who: 'root:pr' })).status).toBe(500)
+  expect((await ask('GET', '/v2/keys/', { who: 'root:pr' })).status).toBe(200)
+})
+
+test('a key that looks like a user does not log in', async () => {
+  const forged = JSON.stringify({ user: 'root', password: hashSync('mine', 4), roles: ['root'] })
+  await ask('PUT', '/v2/keys/forged', { body: `value=${encodeURIComponent(forged)}` })
+  await enable()
+  expect((await ask('GET', '/v2/auth/users', { who: '../../1/forged:mine' })).status).toBe(401)
+})
+
 describe('while the password queue is full', () => {
   test('a request with credentials fails with 500, and guests are served', async () => {
     await enable()
@@ -384,11 +403,19 @@ describe('access checks', () => {
     readonly names?: readonly string[]
   }): { access: Access; log: MemoryLog; from: (authorization: string) => Requester } {
     const log = new MemoryLog()
-    const { source } = server
+    const { source, logins } = server
     const { passwords = new QuickPasswords(), names } = options
     const store = new AuthStore({ source, passwords, log })
     const certificateNames = names === undefined ? undefined : () => names
-    const access = new Access({ source, v3: ONLY_ROOT, store, log, certificateNames })
+    const access = new Access({
+      source,
+      v3: ONLY_ROOT,
+      store,
+      passwords,
+      logins,
+      log,
+      certificateNames,
+    })
     const socket = new PassThrough()
     return { access, log, from: (authorization) => ({ authorization, socket }) }
   }
@@ -445,7 +472,7 @@ describe('access checks', () => {
         message: 'failed to check a password',
         fields: {
           'user-name': 'root',
-          error: outcome.kind === 'busy' ? 'too many password checks are queued' : 'broken',
+          error: errors[outcome.kind === 'busy' ? 'TOO_MANY_REQUESTS' : 'INTERNAL'].message,
         },
       })
       const store = new AuthStore({ source: server.source, passwords, log })

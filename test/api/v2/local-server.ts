@@ -13,6 +13,7 @@ import { AccessControl } from '../../../src/net/http1/access-control.js'
 import { createFastPath } from '../../../src/net/http1/fast-path/connection.js'
 import { createGoHttpServer, handleClientError } from '../../../src/net/http1/go-http-server.js'
 import { sendTextResponse } from '../../../src/net/http1/response/send.js'
+import { LoginThrottle } from '../../../src/platform/passwords/login-throttle.js'
 import { LocalSource } from './local-source.js'
 import { MemoryLog } from './memory-log.js'
 import { QuickPasswords } from './quick-passwords.js'
@@ -37,6 +38,7 @@ export interface LocalServer {
   readonly source: LocalSource
   readonly log: MemoryLog
   readonly passwords: QuickPasswords
+  readonly logins: LoginThrottle
   /** The TCP server. Connections start on the fast path, as in production. */
   readonly sockets: Server
 }
@@ -52,7 +54,8 @@ export async function createLocalServer(
   const source = new LocalSource()
   const log = new MemoryLog()
   const passwords = new QuickPasswords()
-  const handler = new V2Handler({ source, passwords, log, v3: ONLY_ROOT, ...options })
+  const logins = new LoginThrottle(1, () => performance.now())
+  const handler = new V2Handler({ source, passwords, logins, log, v3: ONLY_ROOT, ...options })
   const listener: RequestListener = (request, response) => {
     const headers = access.admit(request, response)
     if (headers !== undefined && !handler.maybeHandle(request, response, headers))
@@ -86,5 +89,5 @@ export async function createLocalServer(
     socket.on('error', () => socket.destroy())
     takeSocket(socket)
   })
-  return { app, handler, source, log, passwords, sockets }
+  return { app, handler, source, log, passwords, logins, sockets }
 }

@@ -2,6 +2,7 @@
 
 import type { ErrorCode } from '../../../base/errors.js'
 import { ANONYMOUS } from '../../../core/auth/authorize.js'
+import { verifyPassword } from '../../../platform/passwords/verify-password.js'
 import { setTimeout } from '../../../platform/timers.js'
 import type { RpcMethod, UnaryCall } from '../../../ports/rpc.js'
 import type { Encodable } from '../../../wire/codec.js'
@@ -9,7 +10,7 @@ import { InternalAuthenticateRequest } from '../../../wire/raft-request.js'
 import * as rpc from '../../../wire/rpc.js'
 import { failureOfProposal, failureWithoutEffect } from '../failures.js'
 import { failureOf, type ServiceContext, unary } from '../method.js'
-import { verifyPassword } from './verify-password.js'
+import { v3Login } from './v3-login.js'
 
 /** Attempts of one login. It is retried if users change during it, or if the leader is lost. */
 const ATTEMPTS_MAX = 10
@@ -70,7 +71,7 @@ function authenticate(
   const { member, tokens } = context
   const { name } = credentials
   const { revision } = member.auth
-  verifyPassword(context, credentials, call, (refusal) => {
+  verifyPassword(context, v3Login(member, credentials), call, (refusal) => {
     if (refusal !== undefined) {
       call.fail(failureOf(refusal))
       return

@@ -1,6 +1,6 @@
 /** The methods that set a password. The receiving member hashes it and proposes the hash. */
 import { isCallerGone } from '../../../base/caller-gone.js'
-import type { HashOutcome } from '../../../ports/passwords.js'
+import type { CheckOutcome, HashOutcome } from '../../../ports/passwords.js'
 import type { RpcFailure, RpcMethod, UnaryCall } from '../../../ports/rpc.js'
 import * as rpc from '../../../wire/rpc.js'
 import { failureOf, replyWithOutcome, type ServiceContext, unary } from '../method.js'
@@ -11,6 +11,9 @@ const TOO_LONG: RpcFailure = {
   status: 2,
   message: 'bcrypt: password length exceeds 72 bytes',
 }
+
+/** The cost of a bcrypt hash, such as 10 for `$2a$10$…`; NaN for any other text. */
+const costOf = (hash: string): number => Number(/^\$2[a-z]?\$(\d\d)\$/.exec(hash)?.[1])
 
 /** The password fields of the Raft entry. */
 interface ProposedPassword {
@@ -33,7 +36,7 @@ export function passwordMethods(context: ServiceContext): RpcMethod[] {
             member.propose('authUserAdd', proposed, replyWithOutcome(context, call), allowed, call)
           }
           if (request.options?.noPassword === true) propose({ password: '', hashedPassword: '' })
-          else withPassword(context, request.password, call, propose)
+          else withPassword(context, { password: request.password }, call, propose)
         })
       },
     ),
@@ -57,8 +60,10 @@ export function passwordMethods(context: ServiceContext): RpcMethod[] {
               call,
             )
           }
-          if (request.password === '') propose(request)
-          else withPassword(context, request.password, call, propose)
+          const { name, password } = request
+          const storedHash = member.auth.user(name)?.passwordHash
+          if (password === '') propose(request)
+          else withPassword(context, { password, storedHash }, call, propose)
         })
       },
     ),
@@ -69,10 +74,13 @@ export function passwordMethods(context: ServiceContext): RpcMethod[] {
  * Passes the password fields of the Raft entry to `proceed`, or fails the call. etcd 3.4 knows only
  * the plaintext field, and would create a user without a password from a hash. So while the cluster
  * version is below 3.5, the entry carries the plaintext and each member hashes it.
+ *
+ * An unchanged password keeps `storedHash`, because a new hash ends the user's streams. The
+ * exception is a hash of a lower cost, since setting a password again is the way to raise its cost.
  */
 function withPassword(
   { member, passwords }: Pick<ServiceContext, 'member' | 'passwords'>,
-  password: string,
+  { password, storedHash }: Readonly<{ password: string; storedHash?: string | undefined }>,
   call: Pick<UnaryCall<unknown>, 'fail' | 'isCancelled' | 'isAbandoned'>,
   proceed: (proposed: ProposedPassword) => void,
 ): void {
@@ -81,12 +89,21 @@ function withPassword(
     proceed({ password, hashedPassword: '' })
     return
   }
-  const onHashed = (outcome: HashOutcome): void => {
+  const finish = (outcome: HashOutcome): void => {
     if (isCallerGone(call)) call.fail(failureOf('CANCELED'))
     else if (outcome.kind === 'hash')
       proceed({ password: '', hashedPassword: Buffer.from(outcome.hash).toString('base64') })
     else if (outcome.kind === 'too-long') call.fail(TOO_LONG)
     else call.fail(failureOf(outcome.kind === 'busy' ? 'TOO_MANY_REQUESTS' : 'INTERNAL'))
+  }
+  const onHashed = (hashed: HashOutcome): void => {
+    if (hashed.kind === 'hash' && storedHash && costOf(storedHash) >= costOf(hashed.hash)) {
+      const onChecked = (outcome: CheckOutcome): void => {
+        if (outcome.kind !== 'checked') finish(outcome)
+        else finish(outcome.isRight ? { kind: 'hash', hash: storedHash } : hashed)
+      }
+      passwords.check(storedHash, password, onChecked, call)
+    } else finish(hashed)
   }
   passwords.hash(password, onHashed, call)
 }

@@ -4,14 +4,13 @@
  * v3 users can enable v3 authentication and then do both.
  */
 import type { ErrorCode } from '../../../base/errors.js'
-import { AUTH_ENABLED_PATH, AUTH_USERS_PATH } from '../../../base/v2/paths.js'
+import { AUTH_ENABLED_PATH } from '../../../base/v2/paths.js'
 import { parseStoredUser } from '../../../core/auth/v2-json.js'
 import { ROOT_ROLE_NAME } from '../../../core/auth/v2-role.js'
 import { withRootRole } from '../../../core/auth/v2-user.js'
-import { cleanPath } from '../../../core/v2store/node-path.js'
+import { v2UserPath } from '../../../core/v2store/user-path.js'
 import { parseBasicAuth } from '../../../net/http1/request/basic-auth.js'
-import { setTimeout } from '../../../platform/timers.js'
-import type { CheckOutcome } from '../../../ports/passwords.js'
+import { verifyPassword } from '../../../platform/passwords/verify-password.js'
 import type { CallContext, RpcMethod, UnaryMethod } from '../../../ports/rpc.js'
 import { failureOf } from '../failures.js'
 import type { ServiceContext } from '../service-context.js'
@@ -72,34 +71,26 @@ export function authorizeV2Data(
   const credentials = parseBasicAuth(tokenOf(call) ?? '')
   const certified = access.authenticate(call)
   const name = credentials?.user ?? (typeof certified === 'string' ? '' : certified.username)
-  const path = cleanPath(AUTH_USERS_PATH + name)
-  const stored = path.startsWith(AUTH_USERS_PATH) ? member.state.v2.peek(path) : undefined
-  const user = stored === undefined ? undefined : parseStoredUser(stored)
-  if (user === undefined || withRootRole(user).roles?.includes(ROOT_ROLE_NAME) !== true) {
+  const path = v2UserPath(name)
+  if (path === undefined) {
     done(anonymous)
     return
   }
+  const stored = member.state.v2.peek(path)
+  const user = stored === undefined ? undefined : parseStoredUser(stored)
+  const isRoot = user !== undefined && withRootRole(user).roles?.includes(ROOT_ROLE_NAME) === true
   // Any change of the user ends the call.
-  const asRoot: PermissionCheck = () =>
-    member.state.v2.peek(path) === stored ? undefined : anonymous()
+  const asUser: PermissionCheck = () =>
+    isRoot && member.state.v2.peek(path) === stored ? undefined : anonymous()
   if (credentials === undefined) {
-    done(asRoot)
+    done(asUser)
     return
   }
-  const { password } = credentials
-  const { remoteAddress } = call
-  const onChecked = (outcome: CheckOutcome): void => {
-    if (outcome.kind !== 'checked') done(() => 'TOO_MANY_REQUESTS')
-    else if (outcome.isRight) {
-      logins.succeeded(path, remoteAddress)
-      done(asRoot)
-    } else {
-      logins.failed(path, remoteAddress, { password, passwordHash: user.password })
-      done(anonymous)
-    }
-  }
-  // The path keeps the record apart from that of a v3 user with the same name.
-  const waitMs = logins.waitMs(path, remoteAddress)
-  if (waitMs === undefined) done(() => 'TOO_MANY_REQUESTS')
-  else setTimeout(() => passwords.check(user.password, password, onChecked, call), waitMs).unref()
+  // The path keeps the user apart from a v3 user with the same name.
+  const account = () => ({ passwordHash: user?.password })
+  const login = { name: path, password: credentials.password, account }
+  verifyPassword({ logins, passwords }, login, call, (refusal) => {
+    if (refusal === undefined) done(asUser)
+    else done(refusal === 'AUTH_FAILED' ? anonymous : () => refusal)
+  })
 }

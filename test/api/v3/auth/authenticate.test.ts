@@ -1,15 +1,17 @@
 // Goal: a correct password yields a token, which identifies the user in every kind of call until
 // the user changes. Method: calls to an in-memory member with tokens, certificates or no
 // credentials.
-import { afterEach, beforeEach, expect, test } from 'vitest'
+import { hashSync } from 'bcryptjs'
+import { afterEach, beforeEach, expect, test, vi } from 'vitest'
 import { authenticateMethod } from '../../../../src/api/v3/auth/authenticate.js'
-import { LoginThrottle } from '../../../../src/api/v3/auth/login-throttle.js'
+import { StreamUser } from '../../../../src/api/v3/auth/stream-user.js'
 import { ClientVersionCounts } from '../../../../src/api/v3/client-version-counts.js'
 import { ResponseMemoryBudget } from '../../../../src/api/v3/kv/response-memory-budget.js'
 import type { ServiceContext } from '../../../../src/api/v3/method.js'
 import type { TokenProvider } from '../../../../src/api/v3/tokens/token-provider.js'
 import type { ErrorCode } from '../../../../src/base/errors.js'
 import type { MemoryCallOptions } from '../../../../src/net/grpc/memory-call.js'
+import { LoginThrottle } from '../../../../src/platform/passwords/login-throttle.js'
 import type { Passwords } from '../../../../src/ports/passwords.js'
 import type { UnaryMethod } from '../../../../src/ports/rpc.js'
 import type { Codec } from '../../../../src/wire/codec.js'
@@ -94,6 +96,31 @@ test('only the right password gives a token', async () => {
   expect(await tokenOf('cert')).toBe(
     'auth: authentication failed, password was given for no password user',
   )
+})
+
+test('nobody logs in with an empty password, even if it is stored', async () => {
+  await call('Auth/UserAdd', { name: 'blank' }, { user: 'root' })
+  // bcrypt gives all of these the same hash.
+  for (const password of ['', '\0', `${'\0'.repeat(72)}x`])
+    expect(await tokenOf('blank', password)).toMatch(/authentication failed/)
+})
+
+test("setting the same password again does not end the user's streams", async () => {
+  const stream = new PlayedCall(rpc.WatchResponse, { token: await tokenOf('ann') })
+  const user = new StreamUser(local.member, stream, 'ann')
+  const set = (password: string) =>
+    call('Auth/UserChangePassword', { name: 'ann', password }, { user: 'root' })
+  expect(await set("ann's")).toHaveProperty('header')
+  expect(user.check()).toBeUndefined()
+  await set('new')
+  expect(user.check()).toBe('INVALID_AUTH_TOKEN')
+})
+
+test('setting the same password again raises the cost of its hash', async () => {
+  const hash = hashSync("ann's", 5)
+  vi.spyOn(local.passwords, 'hash').mockImplementation((_, done) => done({ kind: 'hash', hash }))
+  await call('Auth/UserChangePassword', { name: 'ann', password: "ann's" }, { user: 'root' })
+  expect(local.member.auth.user('ann')?.passwordHash).toBe(hash)
 })
 
 test('repeated logins with an old password do not lock the user out', async () => {
@@ -210,7 +237,7 @@ test('a login is retried after a leader failure', async () => {
   } as unknown as ServiceContext
   const { handle } = authenticateMethod(context) as UnaryMethod<unknown, unknown>
   const login = new PlayedCall(rpc.AuthenticateResponse)
-  handle(rpc.AuthenticateRequest.create({ name: 'ann' }), login, new Uint8Array())
+  handle(rpc.AuthenticateRequest.create({ name: 'ann', password: 'p' }), login, new Uint8Array())
   await until('it ends', () => login.ending !== '')
   expect(outcomes).toEqual([])
   expect(login.ending).toBe('ended')

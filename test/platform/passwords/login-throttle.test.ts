@@ -1,8 +1,8 @@
 // Goal: repeated password guesses are throttled, and a few typos are not. Method: login attempts
 // with a fake clock.
 import { expect, test } from 'vitest'
-import { LoginThrottle, TRACKED_MAX } from '../../../../src/api/v3/auth/login-throttle.js'
-import { configWith } from '../../../config/every-flag/from-flags.js'
+import { LoginThrottle, TRACKED_MAX } from '../../../src/platform/passwords/login-throttle.js'
+import { configWith } from '../../config/every-flag/from-flags.js'
 
 const GUESS = { password: 'guess', passwordHash: '$2a$' }
 
