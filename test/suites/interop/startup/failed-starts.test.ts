@@ -2,7 +2,7 @@
 // same command lines, and compare the exit code and the level, message and fields of the last log
 // line. config-oracle.test.ts covers command lines that are invalid in themselves.
 import { spawnSync } from 'node:child_process'
-import { mkdirSync, rmSync, writeFileSync } from 'node:fs'
+import { existsSync, mkdirSync, rmSync, writeFileSync } from 'node:fs'
 import { createServer, type Server } from 'node:net'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
@@ -115,6 +115,16 @@ describeWith(['daemon', 'etcd', 'etcdctl', 'openssl'], 'a start that fails', () 
         ...[`--peer-cert-file=${pem('one.pem')}`, `--peer-key-file=${pem('one.key')}`],
       )
     })
+  })
+
+  test('is predicted by the exit code of --check-config, which creates no log file', () => {
+    const check = (flag: string): number | null => {
+      const [program = '', ...rest] = programOf('ours')
+      const args = [...rest, '--check-config', '--log-outputs=check.log', flag]
+      return spawnSync(program, args, { cwd: directory }).status
+    }
+    expect([check('--name=n'), check('--client-cert-auth')]).toEqual([0, 1])
+    expect(existsSync(join(directory, 'check.log'))).toBe(false)
   })
 
   test('when joining a cluster that it was not added to, or that is unreachable', async () => {
