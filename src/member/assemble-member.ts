@@ -192,12 +192,16 @@ export function assembleMember(options: MemberOptions): MemberParts {
   const inbox: PeerInbox = new PeerInbox({
     failover,
     clock,
+    findDataLoss: options.findDataLoss,
+    id,
     log,
     memoryBudget: options.memoryBudget,
     node,
     onRemoved,
     removedAtStart: options.removedAtStart,
+    scheduler,
     settings,
+    snapshotIndex,
     spoolSnapshotData,
     stageSnapshot: (message, body, data) => {
       if (message.snapshot !== undefined) health.onSnapshotOffered(message.snapshot.metadata.index)

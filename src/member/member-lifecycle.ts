@@ -149,6 +149,11 @@ export class MemberLifecycle {
     loop.poke()
   }
 
+  /** Call this once the member has published its attributes. After a data loss, it votes again. */
+  onPublished(): void {
+    this.#options.node.reportCaughtUp()
+  }
+
   /** Advances the election timer by `ticks` (`--initial-election-tick-advance`). */
   advanceTicks(ticks: number): void {
     for (let tick = 0; tick < ticks; tick++) this.#options.node.tick()

@@ -14,7 +14,7 @@ import type { DiskSpace } from '../store/space/disk-space.js'
 import type { Entry, HardState, Snapshot } from '../wire/raftpb.js'
 import type { MemberSettings } from './member-settings.js'
 import type { MemberObserver } from './observe/metrics-observer.js'
-import type { LeaderCalls, MemberWal } from './ports.js'
+import type { FindDataLoss, LeaderCalls, MemberWal } from './ports.js'
 import type { ReplicatedState } from './replicated-state.js'
 import type { RequestIds } from './request-ids.js'
 import type { WatchHub } from './watch/watch-hub.js'
@@ -29,6 +29,8 @@ export interface SharedPorts {
   readonly every: (intervalMs: number, work: () => void) => void
   readonly log: Log
   readonly leaderCalls: LeaderCalls
+  /** Default: a member that bootstraps has never run before. */
+  readonly findDataLoss?: FindDataLoss | undefined
   /** Hashes the plaintext passwords that etcd 3.4 puts into the Raft log. */
   readonly passwords: Passwords
   /** Default: the member is never short of memory. */

@@ -1,6 +1,8 @@
 /** Interfaces to the WAL and to other members, with a real and a simulated implementation. */
+
 import type { MemberId } from '../base/ids.js'
 import type { SilenceReport } from '../core/membership/dead-members.js'
+import type { DataLoss } from '../core/raft/rollback.js'
 import type { LargeSnapshot } from '../store/snapshot/snapshot-file.js'
 import type { Entry, HardState } from '../wire/raftpb.js'
 
@@ -69,6 +71,17 @@ export interface LeaderCalls {
     done: (answers: readonly SilenceResult[]) => void,
   ): void
 }
+
+export type DataLossFinding =
+  | { readonly kind: 'none' }
+  | { readonly kind: 'lost'; readonly loss: DataLoss }
+  | { readonly kind: 'unknown'; readonly reason: string }
+
+/**
+ * Asks the first of these peer URLs that responds whether this member ran before. A loss is durably
+ * recorded before `done` is called.
+ */
+export type FindDataLoss = (urls: readonly string[], done: (found: DataLossFinding) => void) => void
 
 /** `silent`: no response. `unable`: the member runs etcd. */
 type SilenceResult = SilenceReport | 'silent' | 'unable'

@@ -3,7 +3,7 @@ import { NO_MEMBER, ZERO_INDEX } from '../../base/ids.js'
 import { invariant } from '../../base/invariant.js'
 import { type RaftLogger, silentLogger } from './logger.js'
 import { isLocalThread } from './message.js'
-import type { Rollback } from './rollback.js'
+import type { DataLoss, Rollback } from './rollback.js'
 import type { RaftStorage } from './storage.js'
 
 /** How a leader confirms its leadership before it serves a read. */
@@ -112,6 +112,8 @@ export interface RaftConfig {
    * not campaign, and votes only for candidates that have the lost entries.
    */
   readonly rollback?: Rollback | undefined
+  /** The member ran before and has lost its data; see `EmptyMember`. */
+  readonly dataLoss?: DataLoss | undefined
   /** A leader steps down when it applies its own removal or demotion. Default false. */
   readonly stepDownOnRemoval?: boolean
 }
@@ -150,6 +152,7 @@ export function checkConfig(config: RaftConfig): CheckedConfig {
     campaigns: config.campaigns ?? true,
     requestsOverlap: config.requestsOverlap ?? false,
     rollback: config.rollback,
+    dataLoss: config.dataLoss,
     stepDownOnRemoval: config.stepDownOnRemoval ?? false,
   }
   invariant(checked.id !== NO_MEMBER, 'id must not be 0')

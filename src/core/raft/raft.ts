@@ -73,6 +73,8 @@ export class Raft {
   /** Ticks since a leader's last heartbeat. */
   heartbeatElapsed = 0
   randomizedElectionTimeoutTicks = 0
+  /** From the loss of its data until a leader has brought this member up to date. */
+  hasLostData = false
   #isRollbackRepaired = false
 
   constructor(config: CheckedConfig) {
@@ -233,7 +235,8 @@ export class Raft {
 
   /** Whether this member may lead: a voter of a configuration that it knows. */
   isPromotable(): boolean {
-    if (!this.config.campaigns || this.pendingRollback() !== undefined) return false
+    if (!this.config.campaigns || this.hasLostData) return false
+    if (this.pendingRollback() !== undefined) return false
     const own = this.tracker.progress.get(this.id)
     return own !== undefined && !own.isLearner && !this.log.hasNextOrInProgressSnapshot()
   }

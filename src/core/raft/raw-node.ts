@@ -10,6 +10,7 @@ import { asConfChangeV2, encodeConfChange } from './confchange/conf-change.js'
 import { checkConfig, type RaftConfig } from './config.js'
 import { applyConfChange } from './configuration.js'
 import { createRaft } from './create-raft.js'
+import { EmptyMember } from './empty-member.js'
 import { entriesSize } from './entry-size.js'
 import {
   createMessage,
@@ -30,7 +31,7 @@ import {
 } from './raft-outcome.js'
 import { type BasicStatus, basicStatusOf, type Status, statusOf } from './raft-status.js'
 import type { ReadState, Ready, SoftState } from './ready.js'
-import { type AreDifferent, findDivergence } from './rollback.js'
+import { type AreDifferent, type DataLoss, findDivergence } from './rollback.js'
 import { step } from './step.js'
 import { tick } from './tick.js'
 
@@ -52,6 +53,7 @@ export class RawNode {
   #previousHardState: HardState
   /** Synchronous mode: self-addressed messages, stepped once the Ready is persisted and applied. */
   #stepsOnAdvance: RaftMessage[] = []
+  #emptyMember: EmptyMember | undefined
 
   constructor(config: RaftConfig) {
     const checked = checkConfig(config)
@@ -59,6 +61,7 @@ export class RawNode {
     this.#isAsync = checked.asyncStorageWrites
     this.#previousSoftState = this.#raft.softState()
     this.#previousHardState = this.#raft.hardState()
+    if (checked.dataLoss !== undefined) this.reportDataLoss(checked.dataLoss)
   }
 
   /**
@@ -66,7 +69,7 @@ export class RawNode {
    * the quorum. Returns false if it did none of these.
    */
   tick(): boolean {
-    return tick(this.#raft)
+    return tick(this.#raft) || this.#emptyMember?.tick() === true
   }
 
   /** Starts an election now, unless this member leads already or may not campaign. */
@@ -107,6 +110,7 @@ export class RawNode {
     const { from, type } = message
     if (from !== LOCAL_APPEND_THREAD && from !== LOCAL_APPLY_THREAD) {
       if (LOCAL_MESSAGES.has(type)) return LOCAL_MESSAGE
+      if (from !== this.#raft.id && this.#emptyMember?.admits(message) === false) return 'ok'
       if (RESPONSE_MESSAGES.has(type) && !this.#raft.tracker.progress.has(from)) {
         return PEER_NOT_FOUND
       }
@@ -222,6 +226,33 @@ export class RawNode {
   /** Index of the last entry, which may not be durable yet. */
   get lastIndex(): LogIndex {
     return this.#raft.log.lastIndex()
+  }
+
+  /** The term of the last entry. */
+  get lastTerm(): Term {
+    return this.#raft.log.lastTerm()
+  }
+
+  /** Whether the rules of `EmptyMember` apply. */
+  get hasLostData(): boolean {
+    return this.#raft.hasLostData
+  }
+
+  /** This member ran before, and its log lacks the entries of that time. */
+  reportDataLoss(loss: DataLoss): void {
+    const raft = this.#raft
+    if (raft.role !== 'follower') raft.becomeFollower(raft.term, NO_MEMBER)
+    raft.hasLostData = true
+    this.#emptyMember = new EmptyMember(raft, loss)
+  }
+
+  /**
+   * This member has applied an entry that it proposed after its start. Its log therefore has every
+   * committed entry that it may have lost.
+   */
+  reportCaughtUp(): void {
+    this.#raft.hasLostData = false
+    this.#emptyMember = undefined
   }
 
   /** The first entry that a MsgApp of this or a later term contradicts, if any. */

@@ -13,6 +13,12 @@ export interface Rollback extends LogPosition {
   readonly leader: MemberId
 }
 
+/** This member ran before, and has lost its whole log; see empty-member.ts. */
+export interface DataLoss {
+  /** The other voters at the time at which the loss was detected. */
+  readonly otherVoters: readonly MemberId[]
+}
+
 /** Whether a log that ends at `one` is more up to date than one that ends at `other` (§5.4.1). */
 export const isAfter = (one: LogPosition, other: LogPosition): boolean =>
   one.term > other.term || (one.term === other.term && one.index > other.index)

@@ -43,6 +43,7 @@ export function createNode(
     campaigns,
     requestsOverlap: true,
     rollback: start.rollback,
+    dataLoss: start.dataLoss,
     joiningChecksMax: Math.ceil(JOIN_GRACE_MS / settings.electionTimeoutMs),
     preVote: settings.preVote,
     requesterConfirmsRead: true,

@@ -1,7 +1,7 @@
 import type { ClusterId, LogIndex, MemberId } from '../../base/ids.js'
 import type { ClusterMember } from '../../core/membership/cluster-member.js'
 import type { MemoryStorage } from '../../core/raft/memory-storage.js'
-import type { Rollback } from '../../core/raft/rollback.js'
+import type { DataLoss, Rollback } from '../../core/raft/rollback.js'
 import type { LargeSnapshot } from '../../store/snapshot/snapshot-file.js'
 import type { Wal } from '../../store/wal/wal.js'
 
@@ -31,6 +31,8 @@ export interface StartPoint {
   readonly forcedAfter?: LogIndex
   /** The acknowledged entry that a leader has found missing from this member's WAL, if any. */
   readonly rollback?: Rollback | undefined
+  /** Set if this member ran before, and has not caught up since it lost its data. */
+  readonly dataLoss?: DataLoss | undefined
   /**
    * The name expected in the certificates of peers discovered by DNS; by default, the dialled host.
    */

@@ -1,4 +1,5 @@
 import { idToHex, type LogIndex, type MemberId } from '../../base/ids.js'
+import { BOOTSTRAP_TERM } from '../../core/raft/empty-member.js'
 import type { RawNode } from '../../core/raft/raw-node.js'
 import type { AreDifferent, Rollback } from '../../core/raft/rollback.js'
 import { tryDecode } from '../../store/wal/wal-records.js'
@@ -46,9 +47,6 @@ export function areDifferent(one: Entry, other: Entry): boolean {
   return ids[0] !== ids[1] && !ids.includes(0n)
 }
 
-/** The term of the entries of a bootstrap or a restore, which each member writes by itself. */
-const BOOTSTRAP_TERM = 1
-
 /**
  * Whether two entries with the same index and term differ. A leader that is restored from a VM
  * snapshot with its memory repeats its request ids, so entries of the leader's current term are
@@ -62,15 +60,15 @@ const contradicts: AreDifferent = (own, sent, { term }) =>
 /**
  * Why a member must stop instead of handling a message. A leader's heartbeat commits only entries
  * that the receiver has acknowledged. It is the only sign of a WAL that was truncated or rolled
- * back together with its backend.
+ * back together with its backend. A member that knows of its loss handles such a heartbeat.
  */
 export function lostEntries(
-  node: Pick<RawNode, 'findDivergence' | 'lastIndex' | 'term'>,
+  node: Pick<RawNode, 'findDivergence' | 'hasLostData' | 'lastIndex' | 'term'>,
   message: Message,
 ): LostEntries | DivergedLog | undefined {
   const { type, term, commit, from: leader } = message
   if (term < node.term) return undefined
-  if (type === 'MsgHeartbeat' && commit > node.lastIndex)
+  if (type === 'MsgHeartbeat' && commit > node.lastIndex && !node.hasLostData)
     return new LostEntries({ index: commit, term, leader }, node.lastIndex)
   const index = type === 'MsgApp' ? node.findDivergence(message, contradicts) : undefined
   return index === undefined ? undefined : new DivergedLog(index, leader)

@@ -11,6 +11,7 @@ import { WAL_QUEUE_BYTES_MAX } from '../member-settings.js'
 import type { OnFatal } from '../ports.js'
 import type { RunState } from '../run-state.js'
 import { isBackendRequest, isRequestedSnapshot } from './backend-request.js'
+import { DataLossGuard } from './data-loss-guard.js'
 import type { FastFailover } from './fast-failover.js'
 import { ForwardedProposals } from './forwarded-proposals.js'
 import type { Leadership } from './leadership.js'
@@ -21,12 +22,16 @@ export interface PeerInboxOptions
   extends Pick<
     MemberOptions,
     | 'clock'
+    | 'findDataLoss'
+    | 'id'
     | 'log'
     | 'memoryBudget'
     | 'node'
     | 'onRemoved'
     | 'removedAtStart'
+    | 'scheduler'
     | 'settings'
+    | 'snapshotIndex'
     | 'spoolSnapshotData'
     | 'stageSnapshot'
     | 'wal'
@@ -58,6 +63,7 @@ function hasValidEntries({ type, index, entries }: Message): boolean {
 export class PeerInbox implements PeerEvents {
   readonly #options: PeerInboxOptions
   readonly #forwarded: ForwardedProposals
+  readonly #dataLoss: DataLossGuard
   #isSelfRemoved = false
 
   constructor(options: PeerInboxOptions) {
@@ -72,6 +78,7 @@ export class PeerInbox implements PeerEvents {
       loop,
       step,
     })
+    this.#dataLoss = new DataLossGuard({ ...options, deliver: (held) => this.deliver(held) })
   }
 
   /** Number of forwarded proposal messages that wait for a leader. */
@@ -103,6 +110,7 @@ export class PeerInbox implements PeerEvents {
       })
       return
     }
+    if (this.#dataLoss.holds(message)) return
     const lost = lostEntries(this.#options.node, message)
     if (lost !== undefined) {
       this.#options.onFatal(lost.summary, lost)

@@ -24,6 +24,7 @@ const HANDLED: ReadonlySet<Message['type']> = new Set([
   'MsgApp',
   'MsgHeartbeat',
   'MsgPreVote',
+  'MsgPreVoteResp',
   'MsgVote',
 ] as const)
 
@@ -226,7 +227,7 @@ export class WalOnlyMember<Network extends PeerNetwork> implements PeerEvents {
     ports.scheduler.later(settings.tickMs, () => {
       if (this.#isStopped) return
       this.#scheduleTick()
-      this.#node.tick()
+      if (this.#node.tick()) this.#loop.follow()
       if (this.#fetch.isUnsupported) this.#finish({ kind: 'unsupported' })
       else if (this.#fetch.isCancelled()) this.#finish({ kind: 'cancelled' })
       else this.#fetch.tick()

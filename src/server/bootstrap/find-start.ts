@@ -34,9 +34,10 @@ import { Wal } from '../../store/wal/wal.js'
 import type { WalOptions } from '../../store/wal/wal-options.js'
 import { WalMetadata } from '../../wire/disk-messages.js'
 import type { HardState } from '../../wire/raftpb.js'
+import { recordDataLoss } from '../datadir/data-loss-marker.js'
 import { reservedPathProblem } from '../datadir/reserved-paths.js'
 import { BootstrapError } from '../lifecycle/bootstrap-error.js'
-import { bootstrapProblem, type PlannedCluster, REPLACE_ADVICE } from './bootstrap-guard.js'
+import { bootstrapProblem, type PlannedCluster } from './bootstrap-guard.js'
 import { joinDiscoveredCluster, type LocatedCluster, locateCluster } from './discover-cluster.js'
 import { forceNewCluster } from './force-new-cluster.js'
 import { isJoinableVersion } from './join-version-check.js'
@@ -357,24 +358,19 @@ async function join(options: BootstrapOptions, local: Membership): Promise<Start
   }
   const me = assigned.members.find(({ name }) => name === config.name)
   invariant(me !== undefined, 'the local member was assigned an id')
-  // Allowed, as in etcd: this is a way to recover when a majority has lost its disks.
-  if (existing.some(({ id, clientUrls }) => id === me.id && clientUrls.length > 0)) {
-    log.warn('this member ran before and has lost its data, including its vote', {
-      'local-member-id': idToHex(me.id),
-      advice: REPLACE_ADVICE,
-    })
-  }
   return joinCluster(options, {
     id: me.id,
     clusterId: remote.clusterId,
     remotes: existing.filter(({ id }) => id !== me.id),
+    // Recorded before the WAL exists, with which the next start would be a plain restart.
+    dataLoss: recordDataLoss({ disk: options.disk, dataDir: config.dataDir }, me.id, existing),
   })
 }
 
 /** Creates the empty WAL of a member that the cluster already knows. The leader fills it. */
 export function joinCluster(
   location: WalLocation,
-  joined: Pick<StartPoint, 'id' | 'clusterId' | 'remotes'>,
+  joined: Pick<StartPoint, 'id' | 'clusterId' | 'remotes' | 'dataLoss'>,
 ): StartPoint {
   return {
     ...joined,

@@ -56,6 +56,7 @@ const text = (status: number, body: string): RouteResponse => ({
 
 const PROMOTE = '/members/promote/'
 const NOT_CAUGHT_UP = text(408, 'waiting for node to catch up its applied index has timed out')
+const REPLAYING = text(503, 'this member is replaying its Raft log')
 const UNDECODABLE = text(400, 'error unmarshalling request')
 const GET_ONLY: RouteResponse = { ...text(405, 'Method Not Allowed'), allow: 'GET' }
 const INTERNAL_ERROR: RouteResponse = {
@@ -103,11 +104,14 @@ export class PeerRoutes {
   readonly #options: PeerRoutesOptions
   readonly #member: Member
   readonly #forwardedTtls: ForwardedTtls
+  /** The commit index at startup. */
+  readonly #replayedIndex: number
 
   constructor(options: PeerRoutesOptions) {
     this.#options = options
     this.#member = options.member
     this.#forwardedTtls = new ForwardedTtls(options.member)
+    this.#replayedIndex = options.member.committedIndex
   }
 
   handle(request: IncomingMessage, response: ServerResponse): void {
@@ -133,12 +137,23 @@ export class PeerRoutes {
     })
   }
 
+  /**
+   * A restart replays the entries in which members published their client URLs. Until then, a
+   * member that has lost its data would conclude from the list that it has never run.
+   */
+  #mayHideEarlierRun(): boolean {
+    const { appliedIndex, membership } = this.#member
+    if (appliedIndex >= this.#replayedIndex) return false
+    return membership.members().some(({ clientUrls }) => clientUrls.length === 0)
+  }
+
   async #route(request: IncomingMessage): Promise<RouteResponse> {
     const path = (request.url ?? '').replace(/[?#].*$/s, '')
     const { method } = request
     switch (path) {
       case '/members':
         if (method !== 'GET') return GET_ONLY
+        if (this.#mayHideEarlierRun()) return REPLAYING
         return {
           status: 200,
           type: JSON_TYPE,

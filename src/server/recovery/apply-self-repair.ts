@@ -24,6 +24,7 @@ import {
 import { promisedVoid } from '../../store/backend/promised.js'
 import { listSegments } from '../../store/wal/replay.js'
 import { asidePath } from '../../store/wal/set-aside.js'
+import { readDataLoss } from '../datadir/data-loss-marker.js'
 import { localAdvice } from './advice.js'
 import { applyRepairs, type RecoveryPorts, recordSnapshot } from './apply.js'
 import { memberPath } from './data-location.js'
@@ -228,7 +229,8 @@ async function fetchOnce(
     corruptCopies,
     isNeeded: watch.persists,
   }
-  const start = openStartPoint(context.walOptions, findings.wal)
+  const dataLoss = readDataLoss(context)
+  const start = { ...openStartPoint(context.walOptions, findings.wal), dataLoss }
   const outcome = await context.cluster
     .fetchBackend(start, membership, goal)
     .finally(() => watch.close())

@@ -11,6 +11,7 @@ import { wholeSnapshot } from '../../store/snapshot/snapshot-file.js'
 import { SPARE_SNAPSHOT } from '../../store/snapshot/spare-snapshot.js'
 import { walErrorTexts } from '../../store/wal/wal-error.js'
 import { ConfChange } from '../../wire/raftpb.js'
+import { DATA_LOSS_MARKER } from '../datadir/data-loss-marker.js'
 import { etcdDatabasePath } from '../datadir/etcd-database-file.js'
 import { DIVERGENCE_MARKER, ROLLBACK_MARKER } from '../datadir/rollback-marker.js'
 import { adviceFor, divergence, moveAway, rescue, UNPACK_AGAIN, votersOf } from './advice.js'
@@ -314,6 +315,8 @@ function leftoverRepairs(findings: Findings, settings: PlanSettings): readonly R
   const { backend, dataDir, names } = findings
   const leftovers = [CORRUPTION_MARKER, DIVERGENCE_MARKER]
   if (pendingRollback(findings, settings) === undefined) leftovers.push(ROLLBACK_MARKER)
+  if (findings.wal.kind === 'missing' || beginsNewCluster(findings, settings))
+    leftovers.push(DATA_LOSS_MARKER)
   if (backend.kind === 'missing') leftovers.push(SPARE_SNAPSHOT)
   if (backend.kind === 'database' && backend.path === etcdDatabasePath(dataDir))
     leftovers.push(IMPORTED_DATABASE, HISTORY_FILE)

@@ -6,6 +6,7 @@ import type { ServerConfig } from '../../config/server-config.js'
 import type { Rollback } from '../../core/raft/rollback.js'
 import type { StartPoint } from '../../member/compose/start-point.js'
 import { assertMigrationFits } from '../../store/backend/migrate-backend.js'
+import { readDataLoss } from '../datadir/data-loss-marker.js'
 import { ROLLBACK_MARKER } from '../datadir/rollback-marker.js'
 import { adviceFor, restartOrRescue } from './advice.js'
 import { applyRepairs, type RecoveryPorts } from './apply.js'
@@ -60,7 +61,7 @@ export async function recover(
         const start = await applyAndOpen({ ...ports, lock }, findings, plan, beforeApply)
         const rollback = pendingRollback(findings, settings)
         if (rollback !== undefined) warnOfRollback(ports, rollback)
-        return start && { ...start, rollback }
+        return start && { ...start, rollback, dataLoss: readDataLoss(ports) }
       }
       const repair = planSelfRepair(plan, findings, settings)
       if (repair.kind === 'fail') throw new RecoveryError(repair)

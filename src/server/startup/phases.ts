@@ -56,6 +56,7 @@ import { createLeaderCalls, createLeasePool } from '../peer-port/leader-calls.js
 import type { LateDamage } from '../recovery/findings.js'
 import { type Identities, peerDialOptions } from '../tls/identities.js'
 import { connectWhileTrusted } from '../tls/trusted-servers.js'
+import { dataLossFinder } from './data-loss-finder.js'
 import { memberSettingsOf } from './member-settings.js'
 
 /** Timeout of a call to another member, ms. */
@@ -303,6 +304,7 @@ export async function openMember(
           log,
           (id) => connected?.versionOf(id),
         ),
+        findDataLoss: dataLossFinder(start, config.dataDir, calls),
         stageDatabase: databaseStage(engines, join(config.dataDir, 'member', 'snap')),
         createNetwork: (events) => {
           const transport = createTransport(context, start, { events, history })

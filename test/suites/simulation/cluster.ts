@@ -135,6 +135,10 @@ export class Cluster {
     return this.#replacement !== undefined || this.nodes.some(({ isRuined }) => isRuined)
   }
 
+  get #hasLostDisk(): boolean {
+    return this.nodes.some(({ hasLostDisk }) => hasLostDisk)
+  }
+
   describe(): string {
     if (this.#replacement === undefined) return ''
     const { node, stage, oldId } = this.#replacement
@@ -193,6 +197,7 @@ export class Cluster {
     const voters = this.foremost?.membership.votingMembers() ?? []
     const isVoter = voters.some(({ id }) => id === node.memberId)
     if (this.#replacement !== undefined || voters.length < 3 || !isVoter) return false
+    if (this.#hasLostDisk) return false
     // A corrupted member may already be lost for good, so no other may be removed.
     if (this.nodes.some(({ isDamaged, isStoreDamaged }) => isDamaged || isStoreDamaged))
       return false
@@ -215,7 +220,7 @@ export class Cluster {
    * know.
    */
   damage(node: SimulatedNode, kind: Damage): boolean {
-    if (!this.#mayBeLost(node)) return false
+    if (!this.mayBeLost(node)) return false
     this.crash(node, 'power-loss')
     node.isDamaged = damage(node.disk, kind, this.#prng)
     return node.isDamaged
@@ -223,7 +228,7 @@ export class Cluster {
 
   /** Likewise, but corrupts its backend files, which startup may be able to recover from. */
   damageStore(node: SimulatedNode): boolean {
-    if (!this.#mayBeLost(node)) return false
+    if (!this.mayBeLost(node)) return false
     const kind = this.#storePrng.pick(STORE_DAMAGES)
     const wasDamaged = node.isStoreDamaged
     const strike = (): boolean => {
@@ -246,7 +251,7 @@ export class Cluster {
   damageSegment(node: SimulatedNode): boolean {
     const isFoundAtOnce = this.options.autoRepair && this.#storePrng.perMille(RUNNING_PER_MILLE)
     if (isFoundAtOnce) return this.#findCorruption(node)
-    if (!this.#mayBeLost(node)) return false
+    if (!this.mayBeLost(node)) return false
     const kind = this.#storePrng.pick(SEGMENT_DAMAGES)
     this.crash(node, this.#storePrng.pick(['crash', 'power-loss']))
     if (!node.engines.damageSegment(kind, this.#storePrng)) return false
@@ -260,14 +265,16 @@ export class Cluster {
     const { voters } = this.#configuration()
     const damaged = this.nodes.filter((one) => one.isDamaged || one.isStoreDamaged)
     if (!node.isUp || node.isPaused || node.isDying || node.isStoreDamaged) return false
-    if (2 * (damaged.length + 1) >= voters.size) return false
+    if (2 * (damaged.length + 1) >= voters.size || this.#hasLostDisk) return false
     if (node === this.leader) this.world.mark('corruption-found-by-leader')
     if (this.isReplacing) this.world.mark('corruption-during-membership-change')
     node.findCorruption()
     return true
   }
 
-  #mayBeLost(node: SimulatedNode): boolean {
+  /** Whether a quorum of intact members remains without this one. */
+  mayBeLost(node: SimulatedNode): boolean {
+    if (this.#hasLostDisk) return false
     const { voters, index } = this.#configuration()
     const spare = voters.size - (Math.floor(voters.size / 2) + 1)
     const damaged = this.nodes.filter(

@@ -29,6 +29,7 @@ export function drawCore(cluster: Cluster, prng: Prng, avoided?: SimulatedNode):
       votersCommitted.has(node.memberId) &&
       node !== changing &&
       !node.isDamaged &&
+      !node.hasLostDisk &&
       !node.isStoreDamaged &&
       !node.isRuined,
   )

@@ -1,12 +1,19 @@
-import { leaseId } from '../../../src/base/ids.js'
+import { leaseId, type MemberId } from '../../../src/base/ids.js'
 import { SERVER_VERSION } from '../../../src/base/version.js'
+import type { ClusterMember } from '../../../src/core/membership/cluster-member.js'
 import {
   type BatchResult,
   type LeaseBatchOptions,
   serveLeaseBatch,
 } from '../../../src/member/lease/lease-batch.js'
 import type { Member } from '../../../src/member/member.js'
-import type { KeepAliveResult, LeaderCalls, TimeToLiveResult } from '../../../src/member/ports.js'
+import type {
+  FindDataLoss,
+  KeepAliveResult,
+  LeaderCalls,
+  TimeToLiveResult,
+} from '../../../src/member/ports.js'
+import { findDataLossIn } from '../../../src/server/datadir/data-loss-marker.js'
 import type { SimulatedNode } from './node.js'
 import type { SimulatedNetwork } from './world/network.js'
 import type { World } from './world/world.js'
@@ -14,13 +21,9 @@ import type { World } from './world/world.js'
 /** The timeout of a call, microseconds. */
 const CALL_TIMEOUT_US = 2_000_000
 
-/** The calls that members make to their leader outside Raft, over the same simulated links. */
-export function simulatedLeaderCalls(
-  from: SimulatedNode,
-  network: SimulatedNetwork,
-  world: World,
-): LeaderCalls {
-  const call = <Answer>(
+/** Asks the member at `urls` over the simulated links; undefined = no response. */
+function callerOf(from: SimulatedNode, network: SimulatedNetwork, world: World) {
+  return <Answer>(
     urls: readonly string[],
     ask: (member: Member, answer: (value: Answer) => void) => void,
     done: (value: Answer | undefined) => void,
@@ -48,6 +51,43 @@ export function simulatedLeaderCalls(
       })
     })
   }
+}
+
+/** Reads the member list of a peer, which does not respond while it replays its Raft log. */
+export function simulatedDataLossFinder(
+  from: SimulatedNode,
+  self: MemberId,
+  network: SimulatedNetwork,
+  world: World,
+): FindDataLoss {
+  const call = callerOf(from, network, world)
+  const find: FindDataLoss = ([url, ...rest], done) => {
+    if (url === undefined) {
+      done({ kind: 'unknown', reason: 'no response' })
+      return
+    }
+    const to = network.hostAt([url]) as SimulatedNode | undefined
+    call<readonly ClusterMember[]>(
+      [url],
+      (member, answer) => {
+        if (member.appliedIndex >= (to?.startCommit ?? 0)) answer(member.membership.members())
+      },
+      (members) => {
+        if (members === undefined) find(rest, done)
+        else done(findDataLossIn({ disk: from.disk, dataDir: '/data' }, self, members))
+      },
+    )
+  }
+  return find
+}
+
+/** The calls that members make to their leader outside Raft, over the same simulated links. */
+export function simulatedLeaderCalls(
+  from: SimulatedNode,
+  network: SimulatedNetwork,
+  world: World,
+): LeaderCalls {
+  const call = callerOf(from, network, world)
   const askEach = <Answer>(
     members: readonly { readonly peerUrls: readonly string[] }[],
     ask: (member: Member) => Answer,

@@ -1,5 +1,6 @@
 import type { CommitHistory } from './checkers/commit-history.js'
 import type { Cluster } from './cluster.js'
+import { loseDisk } from './disk-loss.js'
 import { LinkFaults } from './link-faults.js'
 import type { SimulatedNode } from './node.js'
 import { Operator } from './operator.js'
@@ -130,6 +131,8 @@ export class Nemesis {
         return cluster.damageStore(node)
       case 'damaged-segment':
         return cluster.damageSegment(node)
+      case 'lost-disk':
+        return loseDisk(cluster, node, this.#prng)
       case 'migration':
         return this.#migrate(node)
       case 'restore-backup':

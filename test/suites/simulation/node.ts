@@ -32,6 +32,7 @@ import {
   joinCluster,
   type WalLocation,
 } from '../../../src/server/bootstrap/find-start.js'
+import { forgetDataLoss, recordDataLoss } from '../../../src/server/datadir/data-loss-marker.js'
 import type { ClusterPorts } from '../../../src/server/recovery/apply-self-repair.js'
 import type { LateDamage } from '../../../src/server/recovery/findings.js'
 import { lateDamageIn } from '../../../src/server/recovery/late-corruption.js'
@@ -44,7 +45,7 @@ import { CorruptSegment } from '../../../src/store/segments/corrupt-segment.js'
 import { SnapshotFiles } from '../../../src/store/snapshot/snapshot-files.js'
 import { DiskSpace } from '../../../src/store/space/disk-space.js'
 import { waitingDisk } from '../../../src/store/space/waiting-disk.js'
-import { simulatedLeaderCalls } from './leader-calls.js'
+import { simulatedDataLossFinder, simulatedLeaderCalls } from './leader-calls.js'
 import type { StartupSteps } from './lifecycle/startup-steps.js'
 import type { SimulationOptions } from './options.js'
 import { DEFAULT_FLAGS, recoverNode } from './recovery.js'
@@ -83,6 +84,13 @@ export type Beginning =
       readonly id: MemberId
       readonly clusterId: ClusterId
       readonly remotes: readonly ClusterMember[]
+    }
+  /** A join under an id that has run before. `members` is the response of a peer. */
+  | {
+      readonly kind: 'rejoin'
+      readonly id: MemberId
+      readonly clusterId: ClusterId
+      readonly members: readonly ClusterMember[]
     }
   | { readonly kind: 'restart' }
   | { readonly kind: 'flags'; readonly startup: Startup }
@@ -166,6 +174,13 @@ export class SimulatedNode implements Host {
   isDamaged = false
   /** A backend file was corrupted and no process has started since, so it may refuse to start. */
   isStoreDamaged = false
+  /** It has lost its disk and kept its id, and has not caught up since. */
+  hasLostDisk = false
+  lostDiskCount = 0
+  /** The applied index at which this id had first published its attributes. */
+  publishedIndex: number | undefined
+  /** The commit index with which the current process started. */
+  startCommit = 0
   /** It refused to start, and must be replaced. */
   isRuined = false
   /** The member was removed on purpose; its process may end. */
@@ -336,6 +351,7 @@ export class SimulatedNode implements Host {
     this.disk.wipe()
     this.engines.wipe()
     this.memberId = undefined
+    this.publishedIndex = undefined
     this.isDamaged = false
     this.isStoreDamaged = false
     this.isRuined = false
@@ -380,6 +396,9 @@ export class SimulatedNode implements Host {
     this.member = member
     this.storage = start.storage
     this.memberId = start.id
+    this.startCommit = member.committedIndex
+    if (start.dataLoss !== undefined && !start.isNew)
+      this.#context.world.mark('empty-member-restarted')
     this.#state = 'up'
     if (this.isStoreDamaged) this.#context.world.mark('store-mended')
     this.isStoreDamaged = false
@@ -395,7 +414,8 @@ export class SimulatedNode implements Host {
         this.#every(SCRUB_INTERVAL_MS, () => member.isServing && member.backend.scrubSome())
       }
       this.#compactUnderPressure(member)
-      this.#publish(member)
+      if (this.#losesDisks) this.#publishAfterRead(member)
+      else this.#publish(member)
     })
   }
 
@@ -422,6 +442,27 @@ export class SimulatedNode implements Host {
     this.engines.revertSegmentDamage = undefined
   }
 
+  /** Only such runs check for an earlier run, so that the other runs of a seed stay as they are. */
+  get #losesDisks(): boolean {
+    return this.#context.options.faults['lost-disk'] > 0
+  }
+
+  /** As a server does, so that a member is recorded as started only once it has entries. */
+  #publishAfterRead(member: Member): void {
+    member.linearize((failure) => {
+      if (failure === undefined) this.#publish(member)
+      else this.defer(PUBLISH_RETRY_US, () => this.#publishAfterRead(member))
+    })
+  }
+
+  #onPublished(member: Member): void {
+    this.publishedIndex ??= member.committedIndex
+    member.life.onPublished()
+    forgetDataLoss({ disk: this.disk, dataDir: '/data' }, this.#log())
+    this.hasLostDisk = false
+    if (this.beginning?.kind === 'flags') this.beginning.startup.onPublished(member)
+  }
+
   /** Members without a published name do not count as started. */
   #publish(member: Member): void {
     const attributes = encodeAttributes({
@@ -430,7 +471,7 @@ export class SimulatedNode implements Host {
     })
     member.publish(attributes, memberAttributesPath(member.id), (outcome) => {
       if (outcome.kind === 'failed') this.defer(PUBLISH_RETRY_US, () => this.#publish(member))
-      else if (this.beginning?.kind === 'flags') this.beginning.startup.onPublished(member)
+      else this.#onPublished(member)
     })
   }
 
@@ -440,6 +481,12 @@ export class SimulatedNode implements Host {
         return bootstrapCluster(place, beginning.membership, beginning.id)
       case 'join':
         return joinCluster(place, beginning)
+      case 'rejoin': {
+        const { id, clusterId, members } = beginning
+        const dataLoss = recordDataLoss({ disk: this.disk, dataDir: '/data' }, id, members)
+        const remotes = members.filter((member) => member.id !== id)
+        return joinCluster(place, { id, clusterId, remotes, dataLoss })
+      }
       case 'flags':
         return beginning.startup.findStart(place)
       case 'restart': {
@@ -626,6 +673,9 @@ export class SimulatedNode implements Host {
         hashSeed: { low: 1, high: 2 },
         log: place.log,
         leaderCalls: simulatedLeaderCalls(this, network, world),
+        findDataLoss: this.#losesDisks
+          ? simulatedDataLossFinder(this, start.id, network, world)
+          : undefined,
         passwords: new SimulatedPasswords(`${this.place}`, scheduler.later),
         createNetwork: (events) => this.#createNetwork(start, events, place.log),
         every: (intervalMs, work) => this.#every(intervalMs, work),

@@ -157,6 +157,7 @@ export const LATER_FAULTS = [
   'stalled-disk',
   'slow-disk',
   'firewall',
+  'lost-disk',
 ] as const
 export const FAULTS = [...FIRST_FAULTS, ...LATER_FAULTS] as const
 export type FaultKind = (typeof FAULTS)[number]

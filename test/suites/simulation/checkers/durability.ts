@@ -11,6 +11,7 @@ const FIRST_TERM = 1
 
 interface Known {
   readonly log: DurableLog
+  readonly lostDiskCount: number
   incarnation: number
   memberId: bigint | undefined
   /** The last observed disk state of the previous process. */
@@ -85,7 +86,8 @@ export class Durability implements Checker {
       const { memberId } = node
       if (memberId === undefined) continue
       present.add(memberId)
-      if (node.isDamaged || this.#logOf(node).holds(entry.index, entry.term)) holders.add(memberId)
+      const mayHaveLostIt = node.isDamaged || node.hasLostDisk
+      if (mayHaveLostIt || this.#logOf(node).holds(entry.index, entry.term)) holders.add(memberId)
     }
     for (const voters of configurations) {
       let count = 0
@@ -152,10 +154,11 @@ export class Durability implements Checker {
   }
 
   #logOf(place: SimulatedNode): DurableLog {
-    const { incarnation, memberId } = place
+    const { incarnation, lostDiskCount, memberId } = place
     let known = this.#logs.get(place)
-    if (known === undefined) {
-      known = { log: new DurableLog(place.disk), incarnation, memberId, before: undefined }
+    if (known?.lostDiskCount !== lostDiskCount) {
+      const log = new DurableLog(place.disk)
+      known = { log, lostDiskCount, incarnation, memberId, before: undefined }
       this.#logs.set(place, known)
     }
     // Another process may have repaired the end of the log, or the machine was replaced.

@@ -1,10 +1,17 @@
 import type { LogIndex } from '../../../../src/base/ids.js'
+import { EmptyMember } from '../../../../src/core/raft/empty-member.js'
 import { LOCAL_APPEND_THREAD } from '../../../../src/core/raft/message.js'
 import { RaftLog } from '../../../../src/core/raft/raft-log.js'
 import type { RaftMessage } from '../../../../src/core/raft/raw-node.js'
+import { DataLossGuard } from '../../../../src/member/raft/data-loss-guard.js'
 import { ConfChange } from '../../../../src/wire/raftpb.js'
 import type { KnownBug } from './known-bug.js'
 import { changingReady, replaced, shaped, withMessages } from './tools.js'
+
+const LOST_DISKS = shaped(
+  { 'lost-disk': 6, 'isolate-leader': 6, crash: 6, partition: 3 },
+  { put: 20 },
+)
 
 /** Elections, commitment, proposals and membership. */
 export const CONSENSUS_BUGS: readonly KnownBug[] = [
@@ -47,6 +54,24 @@ export const CONSENSUS_BUGS: readonly KnownBug[] = [
     foundBy: ['leader-completeness', 'commit-history', 'log-matching', 'no-crash'],
     shape: shaped({ 'isolate-leader': 8, 'power-loss': 3 }, { put: 20 }, { preVote: false }),
     install: () => replaced(RaftLog.prototype, 'isUpToDate', () => () => true),
+  },
+  {
+    name: 'a member that has lost its disk votes',
+    foundBy: ['leader-completeness', 'commit-history', 'log-matching', 'one-leader', 'one-vote'],
+    shape: LOST_DISKS,
+    install: () =>
+      replaced(EmptyMember.prototype, 'admits', (admits) => {
+        return function (this: EmptyMember, message: RaftMessage): boolean {
+          const isVoteRequest = message.type === 'MsgVote' || message.type === 'MsgPreVote'
+          return isVoteRequest || admits.call(this, message)
+        }
+      }),
+  },
+  {
+    name: 'a member that has lost its disk bootstraps without asking whether it ran before',
+    foundBy: ['leader-completeness', 'commit-history', 'log-matching', 'no-crash'],
+    shape: LOST_DISKS,
+    install: () => replaced(DataLossGuard.prototype, 'holds', () => () => false),
   },
   {
     name: 'an entry of an earlier term is committed by count',
