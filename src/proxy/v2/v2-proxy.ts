@@ -26,9 +26,8 @@ import { V2ProxyMetrics } from './v2-proxy-metrics.js'
 /** Served by the proxy itself: lists its available endpoints. */
 const CONFIG_PATH = '/v2/config/local/proxy'
 const METRICS_PATH = '/metrics'
-const NOT_FORWARDED =
-  '404 page not found: the v2 proxy forwards only /v2, health checks and /version; ' +
-  'for the v3 API, use a member or "etcd gateway"'
+const NOT_FOUND = '404 page not found'
+const V3_NOT_FOUND = `${NOT_FOUND}: the v2 proxy does not forward the v3 API; use a member or "etcd gateway"`
 
 /** The proxy presents a member's certificate, which must open nothing but the v2 API. */
 const isForwarded = (path: string): boolean => /^\/v2(?:\/|$)/.test(path) || isProbePath(path)
@@ -124,7 +123,7 @@ export class V2Proxy {
     else if (path === CONFIG_PATH) this.#serveConfig(request, response, access)
     else if (isForwarded(path))
       this.#forward(request, response, { path: formatTarget(target), access })
-    else sendTextResponse(response, 404, access, NOT_FORWARDED)
+    else sendTextResponse(response, 404, access, path.startsWith('/v3') ? V3_NOT_FOUND : NOT_FOUND)
   }
 
   /** `path` is the upstream path, including the query. */
