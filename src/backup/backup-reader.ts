@@ -60,11 +60,8 @@ export function pathInLocation(location: string, selection: NamePrefix | string)
 interface ReaderOptions {
   readonly identityFiles?: readonly string[] | undefined
   readonly log: Log
-  /**
-   * The member that reads its own backups. It accepts a truncated S3 listing, because its WAL shows
-   * whether the listed files are recent enough.
-   */
-  readonly member?: string
+  /** For a member that repairs itself: its WAL shows whether the listed files are recent enough. */
+  readonly acceptsIncompleteListing?: boolean
 }
 
 /** The files of a backup location. Remembers those that turn out to be unusable. */
@@ -95,16 +92,16 @@ export class BackupReader {
   /** Lists the location, and keeps it open while `work` runs. */
   static async use<Result>(
     location: string,
-    { identityFiles, log, member }: ReaderOptions,
+    { identityFiles, log, acceptsIncompleteListing }: ReaderOptions,
     work: (reader: BackupReader) => Promise<Result>,
   ): Promise<Result> {
     if (!isObjectStore(location) && !isDirectory(location))
       throw new CommandFailure(`${location} is not a backup directory`)
     const decoder = new BackupDecoder(identityFiles)
-    // A directory that is opened for a member is not read-only.
-    const target = await openTarget(location, isObjectStore(location) ? member : undefined)
+    const target = await openTarget(location)
     try {
-      return await work(new BackupReader(location, await target.sizes(), { target, decoder, log }))
+      const sizes = await target.sizes(acceptsIncompleteListing ? () => undefined : undefined)
+      return await work(new BackupReader(location, sizes, { target, decoder, log }))
     } finally {
       target.close()
       await decoder.close()

@@ -71,19 +71,29 @@ export type LogFilter = (log: LogName) => boolean
 
 /**
  * Lists a location, which may have too many WAL archive files to process at once. Of those that are
- * not wanted, it includes only the ones that show where each chain begins and ends.
+ * not wanted, it includes only the ones that show where each chain begins and ends. For
+ * `onIncomplete`, see `BackupTarget.list`.
  */
-export async function listBackups(target: BackupTarget, signal: AbortSignal, isWanted: LogFilter) {
+export async function listBackups(
+  target: BackupTarget,
+  signal: AbortSignal,
+  isWanted: LogFilter,
+  onIncomplete?: () => void,
+) {
   const listed: BackupName[] = []
   const boundaries = new Map<string, readonly LogName[]>()
-  const otherNames = await target.list(signal, (name) => {
-    const file = parseBackupName(name)
-    if (file?.kind === 'log' && !isWanted(file)) {
-      const key = `${file.member}-${file.chain}`
-      boundaries.set(key, boundaryFiles([...(boundaries.get(key) ?? []), file]))
-    } else if (file !== undefined) listed.push(file)
-    return file === undefined
-  })
+  const otherNames = await target.list(
+    signal,
+    (name) => {
+      const file = parseBackupName(name)
+      if (file?.kind === 'log' && !isWanted(file)) {
+        const key = `${file.member}-${file.chain}`
+        boundaries.set(key, boundaryFiles([...(boundaries.get(key) ?? []), file]))
+      } else if (file !== undefined) listed.push(file)
+      return file === undefined
+    },
+    onIncomplete,
+  )
   return { files: groupParsedNames(listed.concat(...boundaries.values())), otherNames }
 }
 
@@ -136,7 +146,13 @@ export function startChain(chain: Chain, owner: ChainOwner, signal: AbortSignal)
 
 async function start(chain: Chain, owner: ChainOwner, signal: AbortSignal): Promise<void> {
   const { memberId, saved, target } = owner
-  const { files } = await listBackups(target, signal, () => false)
+  // A member must keep writing its backups to a server that truncates listings.
+  const { files } = await listBackups(
+    target,
+    signal,
+    () => false,
+    () => undefined,
+  )
   if (chain.state === 'resumed' && saved !== undefined && hasDiverged(files, saved, owner)) {
     const before = knownChain(saved.chain, 'started')
     const { id, parent, state } = newChain({ chain: before, last: saved.last, hasGap: false })

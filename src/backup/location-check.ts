@@ -18,7 +18,12 @@ export async function locationProblem(
   const name = `etcd-${member}-access-check`
   const remove = () => target.remove(name)
   const steps = {
-    'list the files': () => target.list(signal, () => false),
+    'list the files': () =>
+      target.list(
+        signal,
+        () => false,
+        () => undefined,
+      ),
     'write a file and read it back': () => target.write(name, textFile('access check\n'), signal),
     'delete a file': remove,
   }

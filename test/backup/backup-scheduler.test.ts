@@ -288,3 +288,13 @@ test('without a WAL archive, the loss window opens with the first write after a 
   world.revision += 1
   expect([await windowAt(0.75), await windowAt(1)]).toEqual([1800, 0])
 })
+
+test('with an incomplete listing, snapshots keep their schedule and none is deleted', async () => {
+  const { target, log, lookAt } = setup('truncated', { retention: 1 })
+  await lookAt(0)
+  target.listedFilesMax = 1
+  const counts: number[] = []
+  for (const hours of [1, 1.5, 2, 2.1, 2.2, 3]) counts.push((await lookAt(hours)).length)
+  expect(counts).toEqual([2, 2, 3, 3, 3, 4])
+  expect(JSON.stringify(log)).toContain('old backups cannot be deleted')
+})

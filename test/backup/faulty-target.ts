@@ -1,6 +1,7 @@
 import { readdirSync, statSync } from 'node:fs'
 import { rmdir, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
+import { IncompleteListingError, type NameFilter } from '../../src/backup/backup-target.js'
 import { DirectoryTarget } from '../../src/backup/directory-target.js'
 
 /** A backup directory of limited size that can deny deletions. Its errors come from the kernel. */
@@ -12,11 +13,23 @@ export class FaultyTarget extends DirectoryTarget {
   /** False for a location such as a bucket. */
   knowsFreeSpace = true
   deletionAttempts = 0
+  /** The number of files after which a listing ends, as on an S3 server without paging. */
+  listedFilesMax = Number.POSITIVE_INFINITY
 
   get usedBytes(): number {
     const sizeOf = (name: string): number =>
       statSync(join(this.displayName, name), { throwIfNoEntry: false })?.size ?? 0
     return readdirSync(this.displayName).reduce((sum, name) => sum + sizeOf(name), 0)
+  }
+
+  override async list(signal?: AbortSignal, isWanted?: NameFilter, onIncomplete?: () => void) {
+    if (this.listedFilesMax === Number.POSITIVE_INFINITY) return super.list(signal, isWanted)
+    const names = (await super.list(signal)).toSorted()
+    if (names.length > this.listedFilesMax) {
+      if (onIncomplete === undefined) throw new IncompleteListingError('truncated')
+      onIncomplete()
+    }
+    return names.slice(0, this.listedFilesMax).filter((name) => isWanted?.(name) ?? true)
   }
 
   override write(name: string, blocks: AsyncIterable<Buffer>, signal: AbortSignal) {

@@ -21,7 +21,7 @@ import { openTarget } from '../../src/backup/open-target.js'
 import { writeRestoreMarker } from '../../src/backup/restore-marker.js'
 import { parseS3Location } from '../../src/backup/s3/s3-location.js'
 import { loadS3Sdk } from '../../src/backup/s3/s3-sdk.js'
-import { STALL_TIMEOUT_MS } from '../../src/backup/s3/s3-timeout.js'
+import { STALL_TIMEOUT_MS } from '../../src/backup/stall-timeout.js'
 import { openDatabase } from '../../src/cmd/etcdutl/backend/open-backend.js'
 import { statusOf } from '../../src/cmd/etcdutl/backend/status.js'
 import { runUtl } from '../../src/cmd/etcdutl/etcdutl-main.js'
@@ -171,7 +171,12 @@ test('a member backs up to S3, and is restored from it', async () => {
   const name = storeName(newest.member, newest.timeMs)
   const exact = location.replace('?', `/${name}?`)
   const exactDir = join(directory, 'exact')
-  expect(await runUtl(['snapshot', 'restore', exact, '--data-dir', exactDir], terminal)).toBe(0)
+  expect(
+    await runUtl(
+      ['snapshot', 'restore', exact, '--data-dir', exactDir, '--bump-revision=0'],
+      terminal,
+    ),
+  ).toBe(0)
   const one = await openDatabase(join(exactDir, 'member/snap/db'))
   // A backup without keys reports no revision.
   const shown = newest.revision === 1 ? 0 : newest.revision
@@ -486,21 +491,24 @@ test('the location check names the operation that is denied', async () => {
 })
 
 test.each([
-  '',
-  '<NextContinuationToken/>',
-])('a truncated listing without a continuation token is an error for a reader (%j)', async (token) => {
-  const mock = await mockServer((request, response) => {
-    const isFirst = request.url?.includes('continuation-token') === false
-    const page = `<IsTruncated>${isFirst}</IsTruncated>${token}`
+  ['no token', '<IsTruncated>true</IsTruncated>'],
+  ['an empty token', '<IsTruncated>true</IsTruncated><NextContinuationToken/>'],
+  [
+    'a token that it ignores',
+    '<IsTruncated>true</IsTruncated><NextContinuationToken>a</NextContinuationToken>',
+  ],
+  ['a full page and no flag', '<Contents><Key>x/etcd-</Key></Contents>'.repeat(1000)],
+])('a listing with %s is an error, unless the caller accepts it', async (_, page) => {
+  const mock = await mockServer((_request, response) => {
     response.end(`<ListBucketResult>${page}</ListBucketResult>`)
   })
-  const target = await openTarget(`s3://saved/x?endpoint=${mock.endpoint}&region=auto`)
+  const target = await openTarget(`s3://saved/x?endpoint=${mock.endpoint}&region=auto`, 'ab1')
   await expect(target.list()).rejects.toThrow(
     'cannot list s3://saved/x/: the server truncated the listing without a continuation token',
   )
-  const writer = await openTarget(`s3://saved/x?endpoint=${mock.endpoint}&region=auto`, 'ab1')
-  expect(await writer.list()).toEqual([])
-  writer.close()
+  const onIncomplete = vi.fn()
+  await target.list(signal, undefined, onIncomplete)
+  expect(onIncomplete).toHaveBeenCalled()
   target.close()
   mock.close()
 })

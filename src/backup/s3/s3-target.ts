@@ -2,7 +2,7 @@ import { createHash } from 'node:crypto'
 import { homedir } from 'node:os'
 import { failureText } from '../../base/failure-text.js'
 import { createS3Agent } from '../../platform/tls/s3-agent.js'
-import type { BackupTarget, NameFilter } from '../backup-target.js'
+import { type BackupTarget, IncompleteListingError, type NameFilter } from '../backup-target.js'
 import { parseBackupName } from '../file-names.js'
 import { ReadBack } from '../read-back.js'
 import { parseS3Location, type S3Location } from './s3-location.js'
@@ -11,6 +11,9 @@ import { receiveBody, sendCommand } from './s3-timeout.js'
 
 /** Size of one part of a multipart upload, which is buffered in memory. S3 allows 10,000 parts. */
 const PART_BYTES = 8 * 1024 * 1024
+
+/** The keys in a full page of a listing. */
+const PAGE_KEYS = 1000
 
 /** Connect timeout, ms. */
 const CONNECT_TIMEOUT_MS = 5000
@@ -103,26 +106,47 @@ class S3Target implements BackupTarget {
     this.displayName = `s3://${parts.location.bucket}/${parts.location.prefix}`
   }
 
-  async list(signal?: AbortSignal, isWanted?: NameFilter): Promise<readonly string[]> {
-    return [...(await this.sizes(signal, isWanted)).keys()]
+  async list(
+    signal?: AbortSignal,
+    isWanted?: NameFilter,
+    onIncomplete?: () => void,
+  ): Promise<readonly string[]> {
+    return [...(await this.sizes(onIncomplete, signal, isWanted)).keys()]
   }
 
-  async sizes(signal?: AbortSignal, isWanted?: NameFilter): Promise<ReadonlyMap<string, number>> {
+  async sizes(
+    onIncomplete?: () => void,
+    signal?: AbortSignal,
+    isWanted?: NameFilter,
+  ): Promise<ReadonlyMap<string, number>> {
     const sizes = new Map<string, number>()
-    for (const prefix of NAME_PREFIXES) await this.#listInto(sizes, prefix, signal, isWanted)
+    for (const prefix of NAME_PREFIXES) {
+      if (await this.#listInto(sizes, prefix, signal, isWanted)) continue
+      if (onIncomplete === undefined) {
+        throw new IncompleteListingError(
+          `cannot list ${this.displayName}: the server truncated the listing without a ` +
+            'continuation token; copy the files to a directory, or to a server with ListObjectsV2',
+        )
+      }
+      onIncomplete()
+    }
     return sizes
   }
 
+  /** Resolves to whether the listing is known to be complete. */
   async #listInto(
     sizes: Map<string, number>,
     prefix: string,
     signal: AbortSignal | undefined,
     isWanted: NameFilter = () => true,
-  ): Promise<void> {
-    const { sdk, client, location, member } = this.#parts
-    let ContinuationToken: string | undefined
-    do {
-      const page = await sendCommand(
+  ): Promise<boolean> {
+    const { sdk, client, location } = this.#parts
+    for (let ContinuationToken: string | undefined; ; ) {
+      const {
+        Contents = [],
+        IsTruncated,
+        NextContinuationToken,
+      } = await sendCommand(
         client,
         new sdk.ListObjectsV2Command({
           Bucket: location.bucket,
@@ -131,20 +155,15 @@ class S3Target implements BackupTarget {
         }),
         signal,
       )
-      for (const { Key = '', Size = 0 } of page.Contents ?? []) {
+      for (const { Key = '', Size = 0 } of Contents) {
         const name = Key.slice(location.prefix.length)
         if (isWanted(name)) sizes.set(name, Size)
       }
-      // A restore would succeed with an old state. A member must still write its backups, and
-      // repairs its backend only from backups that its WAL continues.
-      if (page.IsTruncated === true && !page.NextContinuationToken && member === undefined) {
-        throw new Error(
-          `cannot list ${this.displayName}: the server truncated the listing without a ` +
-            'continuation token; copy the files to a directory, or to a server with ListObjectsV2',
-        )
-      }
-      ContinuationToken = page.IsTruncated === true ? page.NextContinuationToken : undefined
-    } while (ContinuationToken !== undefined)
+      if (!(IsTruncated ?? Contents.length >= PAGE_KEYS)) return true
+      // A server that ignores the token returns the same page forever.
+      if (!NextContinuationToken || NextContinuationToken === ContinuationToken) return false
+      ContinuationToken = NextContinuationToken
+    }
   }
 
   async write(name: string, blocks: AsyncIterable<Buffer>, signal: AbortSignal): Promise<number> {

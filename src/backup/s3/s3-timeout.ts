@@ -3,39 +3,13 @@
  * never settle a request whose response stalls or breaks off after its headers, even on an abort.
  */
 import { Readable } from 'node:stream'
-import { goDuration } from '../../base/format/go-duration.js'
-import { setTimeout } from '../../platform/timers.js'
+import { untilStalled } from '../stall-timeout.js'
 import type { S3Client, S3Command } from './s3-sdk.js'
 
-/**
- * The SDK's socket timeout must fire first, because the SDK then retries the request. Node.js can
- * take twice that timeout to notice a stalled write.
- */
-export const STALL_TIMEOUT_MS = 70_000
+const OPERATION = 'the S3 request'
 
 /** An upload shows its progress each time that the socket accepts this many bytes. */
 const UPLOAD_CHUNK_BYTES = 16 * 1024
-
-/** Settles as `work` does, unless `signal` is aborted or `work` stops calling `onProgress`. */
-function untilStalled<Result>(
-  work: (onProgress: () => void) => Promise<Result>,
-  signal: AbortSignal | undefined,
-): Promise<Result> {
-  signal?.throwIfAborted()
-  let release = (): void => undefined
-  return new Promise<Result>((resolve, reject) => {
-    const timer = setTimeout(() => {
-      reject(new Error(`the S3 request made no progress for ${goDuration(STALL_TIMEOUT_MS)}`))
-    }, STALL_TIMEOUT_MS)
-    const onAbort = (): void => reject(signal?.reason)
-    signal?.addEventListener('abort', onAbort)
-    release = () => {
-      clearTimeout(timer)
-      signal?.removeEventListener('abort', onAbort)
-    }
-    work(() => timer.refresh()).then(resolve, reject)
-  }).finally(release)
-}
 
 function* chunksOf(body: Buffer, onProgress: () => void): Generator<Buffer> {
   for (let at = 0; at < body.length; at += UPLOAD_CHUNK_BYTES) {
@@ -73,11 +47,12 @@ export async function sendCommand<Response>(
   signal?: AbortSignal,
 ): Promise<Response> {
   const request = new AbortController()
+  const send = (onProgress: () => void): Promise<Response> => {
+    reportProgress(command, onProgress)
+    return client.send(command, { abortSignal: request.signal })
+  }
   try {
-    return await untilStalled((onProgress) => {
-      reportProgress(command, onProgress)
-      return client.send(command, { abortSignal: request.signal })
-    }, signal)
+    return await untilStalled(OPERATION, send, signal)
   } catch (error) {
     request.abort()
     throw error
@@ -89,7 +64,7 @@ export async function* receiveBody(body: Readable, signal?: AbortSignal): AsyncG
   const chunks = body[Symbol.asyncIterator]()
   try {
     for (;;) {
-      const { done, value } = await untilStalled(() => chunks.next(), signal)
+      const { done, value } = await untilStalled(OPERATION, () => chunks.next(), signal)
       if (done === true) return
       yield value
     }

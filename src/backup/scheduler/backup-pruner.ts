@@ -1,6 +1,7 @@
 import type { MemberId } from '../../base/ids.js'
 import { failureWithOwner } from '../../platform/fs/owner-hint.js'
 import { BackupDecoder, IdentityError } from '../backup-decoder.js'
+import { IncompleteListingError } from '../backup-target.js'
 import { filesOfMember, isSameMember, type LogFilter, listBackups } from '../chains.js'
 import { CorruptBackupError } from '../checksum.js'
 import { type BackupFiles, parseBackupName, positionOf, type StoreName } from '../file-names.js'
@@ -57,9 +58,20 @@ export class BackupPruner {
 
   /**
    * Deletes the backups beyond the retention, including those of removed members. A failed deletion
-   * is only logged.
+   * is only logged, and so is an incomplete listing, which cannot show that a file has expired.
    */
   async removeExpired(nowMs: number): Promise<void> {
+    try {
+      await this.#removeExpired(nowMs)
+    } catch (error) {
+      if (!(error instanceof IncompleteListingError)) throw error
+      const { log, target } = this.#options
+      const fields = { directory: target.displayName, error: error.message }
+      log.warn('old backups cannot be deleted', fields)
+    }
+  }
+
+  async #removeExpired(nowMs: number): Promise<void> {
     const { memberId: member, retention } = this.#options
     const { all, files, removedIds } = await this.#inventory(nowMs, () => false)
     const stores = files.stores.filter((store) => store.member === member)

@@ -85,8 +85,17 @@ export class CoverageSurvey {
     const listedAfter = this.#newestIndex
     const isWanted: LogFilter = (one) =>
       one.last > listedAfter && isSameMember(one.member, memberId)
-    const listed = await listBackups(target, signal, isWanted)
+    let isComplete = true
+    const listed = await listBackups(target, signal, isWanted, () => {
+      isComplete = false
+    })
     this.#restoredMs = lastRestoreMs(listed.otherNames)
+    if (!isComplete) {
+      // The newest snapshot may be missing from the listing. Each poll would then save another.
+      if (this.#coverage === 'complete' && written?.chain !== this.#restorableChain)
+        this.#coverage = 'gap'
+      return
+    }
     const files = filesOfMember(listed.files, memberId)
     // A clock that was set back must neither stop backups nor trigger one at every poll.
     const newest = files.stores.findLast((one) => one.member === memberId && one.timeMs <= nowMs)

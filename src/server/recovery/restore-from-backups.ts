@@ -66,7 +66,7 @@ export async function stageFromBackups(
     return undefined
   }
   try {
-    return await BackupReader.use(location, { log, member }, stage)
+    return await BackupReader.use(location, { log, acceptsIncompleteListing: true }, stage)
   } finally {
     if (disk.stat(path) !== undefined) disk.remove(path)
   }
