@@ -32,7 +32,13 @@ function saveBackend(path, revision) {
 async function restore(path, dataDir, { name, peerUrl, cluster }) {
   const words = [
     ...['snapshot', 'restore', path, '--skip-hash-check', '--data-dir', dataDir, '--name', name],
-    ...['--initial-advertise-peer-urls', peerUrl, '--initial-cluster', cluster],
+    ...[
+      '--initial-advertise-peer-urls',
+      peerUrl,
+      '--initial-cluster',
+      cluster,
+      '--bump-revision=0',
+    ],
   ]
   const errors = []
   const code = await runUtl(words, { out: ignore, err: (text) => errors.push(text) })

@@ -1,5 +1,6 @@
 import { API_VERSION, SERVER_VERSION } from '../../base/version.js'
 import type { Command } from '../../cli/command.js'
+import { CommandFailure, EXIT } from '../../cli/command-failure.js'
 import type { Flag } from '../../cli/flag.js'
 import { ETCD_VERSIONS } from './backend/etcd-versions.js'
 import { completionCommands } from './completion.js'
@@ -61,7 +62,9 @@ const restoreFlags: readonly Flag[] = [
     name: 'bump-revision',
     type: 'uint',
     default: '0',
-    help: 'How much to increase the latest revision after restore',
+    help:
+      'How much to increase the latest revision after restore; 0 keeps it ' +
+      '(default: enough that no revision is reused)',
   },
   {
     name: 'mark-compacted',
@@ -89,7 +92,18 @@ const restoreFlags: readonly Flag[] = [
     default: 'false',
     help: 'If backup files are missing or corrupt, restore the last state before them',
   },
+  text(
+    'v2-data',
+    '"restore" the v2 data even if another program has changed the file, or "omit" it',
+  ),
 ]
+
+function v2DataOf(value: string): 'restore' | 'omit' | undefined {
+  if (value === '') return undefined
+  if (value === 'restore' || value === 'omit') return value
+  const reason = `--v2-data must be "restore" or "omit", not ${JSON.stringify(value)}`
+  throw new CommandFailure(reason, EXIT.badArguments)
+}
 
 const snapshot: Command<Run> = {
   use: 'snapshot <subcommand>',
@@ -142,6 +156,7 @@ const snapshot: Command<Run> = {
           {
             identityFiles: values.list('identity-file'),
             acceptsDataLoss: values.isOn('accept-data-loss'),
+            v2Data: v2DataOf(values.text('v2-data')),
           },
         )
       },
@@ -289,7 +304,7 @@ const rescue: Command<Run> = {
       name: 'skip-restore-check',
       type: 'bool',
       default: 'false',
-      help: 'Assume that the snapshot files are from after the last restore of the cluster',
+      help: 'Accept snapshot files that are not known to be from after the last restore',
     },
   ],
   run: async (read, tools) => (await import('./rescue/rescue.js')).rescue(read, tools),

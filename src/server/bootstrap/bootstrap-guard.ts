@@ -46,6 +46,15 @@ export function bootstrapProblem(
   const here = `the cluster at ${remote.url} is already running`
   const added = members.find(({ peerUrls }) => peerUrls.some((url) => own.peerUrls.includes(url)))
   if (added?.name === '') return `${here}, and this member was added to it: ${JOIN_ADVICE}`
+  const hasSameMembers =
+    members.length === membership.members().length &&
+    members.every(({ id }) => membership.member(id) !== undefined)
+  if (hasSameMembers) {
+    return (
+      `${here} with these members but another cluster id, as after a restore: restore this ` +
+      `member like the others, or ${JOIN_ADVICE}`
+    )
+  }
   if (hasNewToken(planned, members)) return undefined
   if (added === undefined) {
     const peerUrls = `--peer-urls=${own.peerUrls.join(',')}`

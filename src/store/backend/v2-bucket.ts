@@ -55,12 +55,20 @@ export async function v2BucketOf(
 
 /**
  * The JSON of the v2 store in a saved snapshot, readable while the file is open. Undefined if there
- * is none, or if another program has carried the bucket into a later state. The index alone cannot
- * show that, because a restored cluster counts its entries from 1 again. Reading corrupt JSON
- * throws BoltFileError.
+ * is none, or if another program may have carried the bucket into a later state. The index alone
+ * cannot show that, because a restored cluster counts its entries from 1 again. Reading corrupt
+ * JSON throws BoltFileError.
  */
 export function v2StateOfDatabase(file: BoltFile): ChunkedBytes | undefined {
   if (file.meta.transaction !== UNMODIFIED_TRANSACTION) return undefined
+  const stored = storedV2State(file)
+  return stored?.hasIndexOfFile === true ? stored.json : undefined
+}
+
+/** The contents of the bucket, which may be outdated; undefined if there is none. */
+export function storedV2State(
+  file: BoltFile,
+): { readonly json: ChunkedBytes; readonly hasIndexOfFile: boolean } | undefined {
   const [first] = file.entries(V2_BUCKET)
   if (first === undefined) return undefined
   const corrupt = (): Error => new BoltFileError(`bucket ${V2_BUCKET} is corrupt`)
@@ -68,7 +76,6 @@ export function v2StateOfDatabase(file: BoltFile): ChunkedBytes | undefined {
   const header = viewOf(first.value)
   const [index, length] = [Number(header.getBigUint64(0)), Number(header.getBigUint64(8))]
   const crc = header.getUint32(16)
-  if (index !== indexOfDatabase(file)) return undefined
   function* chunks(): Generator<Uint8Array> {
     const rows = file.entries(V2_BUCKET)
     rows.next()
@@ -81,5 +88,5 @@ export function v2StateOfDatabase(file: BoltFile): ChunkedBytes | undefined {
     }
     if (foundLength !== length || foundCrc !== crc) throw corrupt()
   }
-  return { length, crc, chunks }
+  return { json: { length, crc, chunks }, hasIndexOfFile: index === indexOfDatabase(file) }
 }

@@ -21,7 +21,14 @@ beforeEach(async () => {
   mkdirSync(TMP, { recursive: true })
   directory = mkdtempSync(join(TMP, 'etcd-directory-'))
   dataDir = join(directory, 'm1')
-  await run('snapshot', 'restore', await savedDatabase(directory), '--data-dir', dataDir)
+  await run(
+    'snapshot',
+    'restore',
+    await savedDatabase(directory),
+    '--data-dir',
+    dataDir,
+    '--bump-revision=0',
+  )
 })
 afterEach(() => rmSync(directory, { recursive: true, force: true }))
 

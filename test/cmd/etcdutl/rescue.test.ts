@@ -138,7 +138,14 @@ test('directories that were continued separately are not combined, also without 
 
 test("accepts an etcd directory, and rejects another cluster's or a missing one", async () => {
   const etcd = at('etcd')
-  await run('snapshot', 'restore', await savedDatabase(directory), '--data-dir', etcd)
+  await run(
+    'snapshot',
+    'restore',
+    await savedDatabase(directory),
+    '--data-dir',
+    etcd,
+    '--bump-revision=0',
+  )
   const { out } = await run('rescue', etcd, '--data-dir', at('from-etcd'), '--bump-revision=0')
   expect(out).toContain('member default, term 1, entry 1, revision 4 with 1 key\n')
   expect((await run('snapshot', 'status', at('from-etcd'))).out).toContain(', 4, 1, ')
@@ -238,6 +245,7 @@ test('without a quorum, the suggested command creates the new cluster', async ()
       'm0',
     ],
     ...['--initial-cluster', peers.join(), '--initial-advertise-peer-urls', 'http://127.0.0.1:1'],
+    '--bump-revision=0',
   )
   // An explicit amount would replace the automatic one.
   expect((await run('rescue', dataDir)).out).not.toContain('--bump-revision')

@@ -1,7 +1,8 @@
 // Goal: a member does not bootstrap a second cluster alongside its intended one, and gives advice.
 // Method: compare a running member's response with the cluster that the flags describe.
+
 import { expect, test } from 'vitest'
-import { memberId } from '../../../src/base/ids.js'
+import { clusterId, memberId } from '../../../src/base/ids.js'
 import { type ClusterMember, encodeMembers } from '../../../src/core/membership/cluster-member.js'
 import { Membership } from '../../../src/core/membership/membership.js'
 import { bootstrapProblem } from '../../../src/server/bootstrap/bootstrap-guard.js'
@@ -37,6 +38,12 @@ function refusal(
     { clusterId: running.clusterId, membersJson, url: A },
   )
 }
+
+test('a member that was left out of a restore is not told to move the restored data away', () => {
+  const stored = { members: membershipOf('t', 'a', 'b').members(), removed: [], version: undefined }
+  const restored = new Membership({ clusterId: clusterId(7n), stored })
+  expect(refusal(restored)).toContain('restore this member like the others')
+})
 
 test('a bootstrap is allowed if the others have just bootstrapped the same cluster', () => {
   expect(refusal(membershipOf('t', 'a', 'b'))).toBeUndefined()

@@ -56,7 +56,15 @@ for (const version of [...sampled(versions.slice(0, -1), 0), ...versions.slice(-
 
       const savedHash = await etcdutl('ours', 'hashkv', backup)
       const restored = join(cluster.directory, 'restored')
-      await etcdutl('ours', 'snapshot', 'restore', backup, '--data-dir', restored)
+      await etcdutl(
+        'ours',
+        'snapshot',
+        'restore',
+        backup,
+        '--data-dir',
+        restored,
+        '--bump-revision=0',
+      )
       expect(await etcdutl('ours', 'hashkv', restored)).toBe(savedHash)
     })
   })

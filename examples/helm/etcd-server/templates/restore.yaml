@@ -59,13 +59,11 @@ spec:
             {{- with $restore.toRevision }}
             - --to-revision={{ int64 . }}
             {{- end }}
-            {{- /* etcdutl's own default would leave the revision of a snapshot file unchanged. */}}
-            {{- $fromClock := sub (now | unixEpoch) (toDate "2006-01-02Z07" "2026-01-01Z" | unixEpoch) | mul 100000 | max 1000000000 }}
-            {{- with ternary $fromClock $restore.bumpRevision (kindIs "invalid" $restore.bumpRevision) }}
-            - --bump-revision={{ int64 . }}
+            {{- if not (kindIs "invalid" $restore.bumpRevision) }}
+            - --bump-revision={{ int64 $restore.bumpRevision }}
+            {{- end }}
+            {{- if $restore.bumpRevision }}
             - --mark-compacted
-            {{- else }}
-            - --bump-revision=0
             {{- end }}
           {{- with and $restore.s3.bucket $restore.s3.secretName }}
           envFrom:

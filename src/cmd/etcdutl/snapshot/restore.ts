@@ -2,7 +2,14 @@ import { existsSync, readdirSync } from 'node:fs'
 import { dirname } from 'node:path'
 import type { RestoredMember } from '../../../backup/restore-marker.js'
 import type { LargeBytes } from '../../../base/bytes/large-bytes.js'
-import { idToHex, logIndex, type MemberId, NO_MEMBER, term } from '../../../base/ids.js'
+import {
+  type ClusterId,
+  idToHex,
+  logIndex,
+  type MemberId,
+  NO_MEMBER,
+  term,
+} from '../../../base/ids.js'
 import { runAtOnce } from '../../../base/scheduling/sliced-work.js'
 import { CLUSTER_VERSION_PATH, MEMBERS_PATH, REMOVED_MEMBERS_PATH } from '../../../base/v2/paths.js'
 import { CommandFailure, EXIT } from '../../../cli/command-failure.js'
@@ -20,11 +27,7 @@ import { nodeDisk } from '../../../platform/fs/disk.js'
 import type { Log } from '../../../ports/log.js'
 import { removeEmptyMemberDirectory } from '../../../server/datadir/data-directory.js'
 import { STORE_FORMAT_NAME } from '../../../server/datadir/format-version.js'
-import {
-  assertRevisionFits,
-  BUMPED_REVISION_MAX,
-  markedRevision,
-} from '../../../server/datadir/revision-limit.js'
+import { BUMPED_REVISION_MAX } from '../../../server/datadir/revision-limit.js'
 import { removeAbandonedStartLocks } from '../../../server/startup/start-lock.js'
 import { V2_BUCKET } from '../../../store/backend/v2-bucket.js'
 import { WalMetadata } from '../../../wire/disk-messages.js'
@@ -35,16 +38,14 @@ import {
   type BucketChange,
   changedBuckets,
   counterBytes,
-  counterOf,
   revisionBytes,
-  type StoredRows,
-  scanRows,
   textRow,
 } from '../backend/stored-rows.js'
 import { makeDataDirectory, removeIncomplete } from '../datadir/new-directory.js'
 import { writeDatabase, writeMemberLog } from '../datadir/write-files.js'
 import { automaticRevision } from './automatic-bump.js'
 import { type Changes, changesBackTo } from './past-revision.js'
+import { clusterIdOfState, compactedRevision, summarizeV3 } from './restored-state.js'
 import type { RestoredContent, SourceOptions } from './saved-content.js'
 import { openSnapshotFile } from './snapshot-file.js'
 
@@ -117,39 +118,20 @@ function assertFree({ dataDir, walDir }: RestoreOptions): void {
   if (existsSync(walDir)) throw new CommandFailure(`wal-dir ${JSON.stringify(walDir)} exists`)
 }
 
-/**
- * The revision up to which the backend is compacted. Throws if it exceeds the supported maximum.
- */
-async function compactedRevision(store: StoredRows, path: string): Promise<number> {
-  let compacted = 0
-  if (!store.buckets.includes('meta')) return compacted
-  for await (const row of store.rows('meta')) {
-    const marked = markedRevision(row)
-    assertRevisionFits(marked, { source: path })
-    compacted = Math.max(compacted, Number(marked))
-  }
-  return compacted
-}
-
+/** The ids that follow from the flags, which all members know before they read the backup. */
 const idsOf = (membership: Membership, name: string): Omit<RestoredMember, 'revision'> => ({
   clusterId: idToHex(membership.clusterId),
   memberId: idToHex(membership.memberByName(name)?.id ?? NO_MEMBER),
 })
 
-/** The first revision of the new cluster; undefined if it stays that of the backend. */
-async function bumpedRevision(
-  store: StoredRows,
+/** The first revision of the new cluster; undefined if it stays `latest`, that of the backend. */
+function bumpedRevision(
+  latest: number,
   membership: Membership,
-  { bumpRevision, earlierRestores: earlier = [], name, path }: RestoreOptions,
+  { bumpRevision, earlierRestores: earlier = [], name }: RestoreOptions,
   log: Log,
-): Promise<number | undefined> {
-  const compacted = await compactedRevision(store, path)
+): number | undefined {
   if (bumpRevision === 0) return undefined
-  // A compaction may have removed the newest rows, if they were deletions.
-  let latest = compacted
-  await scanRows(store, 'key', ({ key }) => {
-    latest = Math.max(latest, counterOf(key))
-  })
   const cluster = { ...idsOf(membership, name), memberCount: membership.members().length }
   const revision =
     bumpRevision === 'automatic'
@@ -222,7 +204,11 @@ function keysOfV2(state: LargeBytes | undefined): V2Store {
 
 async function writeLog(
   options: RestoreOptions,
-  { membership, tree }: { readonly membership: Membership; readonly tree: V2Store },
+  {
+    clusterId,
+    membership,
+    tree,
+  }: Readonly<{ clusterId: ClusterId; membership: Membership; tree: V2Store }>,
   log: Log,
 ): Promise<void> {
   const members = membership.members()
@@ -235,7 +221,7 @@ async function writeLog(
   await writeMemberLog(
     { snapDir: snapPath(options.dataDir), walDir: options.walDir, log },
     {
-      metadata: WalMetadata.encode({ NodeID: own, ClusterID: membership.clusterId }),
+      metadata: WalMetadata.encode({ NodeID: own, ClusterID: clusterId }),
       entries: bootstrapEntries(members),
       hardState: { term: first, vote: voters[0] ?? NO_MEMBER, commit },
       snapshot: { data, metadata: { confState, index: commit, term: first } },
@@ -243,15 +229,51 @@ async function writeLog(
   )
 }
 
-/** Resolves to the bumped revision, if there is one. */
-async function writeRestored(
+/** How the new cluster begins. */
+interface RestoredStart {
+  readonly clusterId: ClusterId
+  /** The bumped revision, if there is one. */
+  readonly revision: number | undefined
+}
+
+/**
+ * Members may be restored by different programs. They share etcd's cluster id only if they have the
+ * state that etcd's tool makes of the same arguments. The member ids are always etcd's.
+ */
+async function startOf(
   { store, v2State, toRevision }: RestoredContent,
+  { membership, tree }: { readonly membership: Membership; readonly tree: V2Store },
+  options: RestoreOptions,
+  log: Log,
+): Promise<RestoredStart> {
+  const { bumpRevision, path } = options
+  const planned = membership.clusterId
+  const compacted = await compactedRevision(store, path)
+  const isAsInEtcd = bumpRevision !== 'automatic' && v2State === undefined && toRevision === 0
+  if (isAsInEtcd && bumpRevision === 0) return { clusterId: planned, revision: undefined }
+  const v3 = await summarizeV3(store, compacted)
+  const revision = bumpedRevision(v3.latest, membership, options, log)
+  if (isAsInEtcd) return { clusterId: planned, revision }
+  const clusterId = clusterIdOfState(planned, { v3, toRevision, revision, v2: tree })
+  if (membership.members().length > 1) {
+    log.info('restore the other members with this program, the same backup and the same flags', {
+      'cluster-id': idToHex(clusterId),
+    })
+  }
+  return { clusterId, revision }
+}
+
+async function writeRestored(
+  content: RestoredContent,
   membership: Membership,
   options: RestoreOptions,
   log: Log,
-): Promise<number | undefined> {
+): Promise<RestoredStart> {
+  const { store, toRevision } = content
+  const v2State = options.v2Data === 'omit' ? undefined : content.v2State
   const tree = keysOfV2(v2State)
-  const revision = await bumpedRevision(store, membership, options, log)
+  const start = await startOf({ ...content, v2State }, { membership, tree }, options, log)
+  const { clusterId, revision } = start
   const past = toRevision > 0 ? await changesBackTo(store, toRevision, log) : {}
   const changes = changesFor(membership, {
     past,
@@ -261,8 +283,8 @@ async function writeRestored(
   // The v2 store goes into the snapshot file. A copy in the backend would become outdated.
   const buckets = changedBuckets(store, changes).filter(({ name }) => name !== V2_BUCKET)
   await writeDatabase(databasePath(options.dataDir), buckets)
-  await writeLog(options, { membership, tree }, log)
-  return revision
+  await writeLog(options, { clusterId, membership, tree }, log)
+  return start
 }
 
 /**
@@ -290,7 +312,7 @@ export async function restoreSnapshot(
     'initial-memory-map-size': options.memoryMapBytes,
   }
   log.info('restoring snapshot', fields)
-  const revision = await makeDataDirectory(options, async (paths) => {
+  const { clusterId, revision } = await makeDataDirectory(options, async (paths) => {
     const content = await open({ ...options, dataDir: paths.dataDir }, access)
     try {
       return await writeRestored(content, membership, { ...options, ...paths }, log)
@@ -300,7 +322,7 @@ export async function restoreSnapshot(
   })
   for (const { id, peerUrls } of membership.members())
     log.info('added member', {
-      'cluster-id': idToHex(membership.clusterId),
+      'cluster-id': idToHex(clusterId),
       'local-member-id': '0',
       'added-peer-id': idToHex(id),
       'added-peer-peer-urls': peerUrls,

@@ -117,7 +117,7 @@ export async function restore(
   read: ParsedArgs,
   tools: CommandContext,
   upTo: RestoreLimit = { revision: 0, time: '' },
-  backupOptions: Pick<RestoreOptions, 'identityFiles' | 'acceptsDataLoss'> = {},
+  backupOptions: Pick<RestoreOptions, 'identityFiles' | 'acceptsDataLoss' | 'v2Data'> = {},
 ): Promise<void> {
   const path = onlyArgument(read, 'snapshot restore')
   const { values } = read
@@ -133,9 +133,7 @@ export async function restore(
   const openFile = isEncodedFile(path) ? openEncodedSnapshot : undefined
   const hasTarget = toRevision > 0 || toTimeMs !== undefined
   const usesBackupSet = needsBackupSet(path, { toRevision, toTimeMs })
-  // etcd's tool may restore the other members from a plain file, and must get the same revision.
-  const isPlainFile = !hasTarget && (!usesBackupSet || splitPath(path).store !== undefined)
-  const isAutomatic = !isPlainFile && !values.isGiven('bump-revision')
+  const isAutomatic = !values.isGiven('bump-revision')
   const earlierRestores = isAutomatic ? await inLocation(path, restoredMembers).catch(() => []) : []
   const options: RestoreOptions = {
     path,
@@ -172,13 +170,14 @@ const MEMBER_FLAGS = [
 /** The flags with which a restore from another source creates the same member. */
 const repeatedFlags = (
   { values }: ParsedArgs,
-  { identityFiles = [] }: RestoreOptions,
+  { identityFiles = [], v2Data }: RestoreOptions,
 ): readonly string[] => [
   ...MEMBER_FLAGS.filter((name) => values.isGiven(name)).flatMap((name) => [
     `--${name}`,
     String(values.valueOf(name)),
   ]),
   ...(values.isOn('mark-compacted') ? ['--mark-compacted'] : []),
+  ...(v2Data === undefined ? [] : ['--v2-data', v2Data]),
   ...identityFiles.flatMap((path) => ['--identity-file', path]),
 ]
 

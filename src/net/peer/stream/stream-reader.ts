@@ -296,7 +296,8 @@ class StreamAttempt implements FrameSink {
     context.log.warn(
       'the peer belongs to a different cluster: use the same --initial-cluster and ' +
         '--initial-cluster-token on both, then move away the data directory of the ' +
-        'misconfigured member, which may be either one, and restart it',
+        'misconfigured member, which may be either one, and restart it. After a restore, ' +
+        'restore all members again with one version of etcdutl, one backup and the same flags',
       ids,
     )
   }

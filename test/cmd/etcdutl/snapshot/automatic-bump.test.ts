@@ -60,10 +60,8 @@ const memberFlags = (name: string, token: string): readonly string[] => [
   ...['--initial-cluster-token', token],
 ]
 
-test('a plain file, and an explicit bump, are restored as in etcd', async () => {
-  expect(await recovered('snapshot', 'restore', at('file.db'))).toEqual([2, 0])
-  const inLocation = join(copyOfBackups(), stores().at(-1)?.name ?? '')
-  expect(await recovered('snapshot', 'restore', inLocation)).toEqual([2, 0])
+test('an explicit amount replaces the automatic one', async () => {
+  expect(await recovered('snapshot', 'restore', at('file.db'), '--bump-revision=0')).toEqual([2, 0])
   const bump = ['--bump-revision', '5', '--mark-compacted']
   expect(await recovered('snapshot', 'restore', copyOfBackups(), ...bump)).toEqual([7, 7])
   expect(await recovered('rescue', at('old'), '--bump-revision', '0')).toEqual([2, 0])
@@ -71,6 +69,7 @@ test('a plain file, and an explicit bump, are restored as in etcd', async () => 
 
 test.each([
   ['rescue', () => ['rescue', at('old')]],
+  ['a file', () => ['snapshot', 'restore', at('file.db')]],
   ['a location', () => ['snapshot', 'restore', copyOfBackups()]],
   ['--to-revision', () => ['snapshot', 'restore', at('file.db'), '--to-revision', '2']],
 ])('%s gives a single member the revision of the clock', async (_, words) => {

@@ -93,6 +93,7 @@ async function restore(snapshot: string, token: string): Promise<void> {
       ...['snapshot', 'restore', snapshot, '--name', name, '--data-dir', member.dataDir],
       ...['--initial-cluster', cluster.initialCluster(), '--initial-cluster-token', token],
       ...['--initial-advertise-peer-urls', peerUrl],
+      ...(kind === 'ours' ? ['--bump-revision=0'] : []),
     ])
   }
   for (const member of cluster.members) member.start()

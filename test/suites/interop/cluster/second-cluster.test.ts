@@ -74,6 +74,8 @@ describeWith(['daemon', 'etcdctl'], 'a second cluster at the same addresses', ()
         ...['snapshot', 'restore', backup, '--name', member.name, '--data-dir', member.dataDir],
         ...['--initial-cluster', cluster.initialCluster(), '--initial-cluster-token', token],
         ...['--initial-advertise-peer-urls', member.options.peerUrl],
+        // An automatic bump would change the cluster id.
+        '--bump-revision=0',
       ]
       await mustEtcdctl({ endpoints: [stale.clientUrl], args, program: join(ROOT, 'bin/etcdctl') })
     }

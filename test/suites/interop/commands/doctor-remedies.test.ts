@@ -157,7 +157,7 @@ describeWith(['daemon', 'etcd', 'etcdctl', 'etcd-3.6', 'etcd-3.7'], 'remedies of
               '--initial-cluster-token',
               'remedies',
             ],
-            ...['--initial-advertise-peer-urls', member.options.peerUrl],
+            ...['--initial-advertise-peer-urls', member.options.peerUrl, '--bump-revision=0'],
           ],
           { stdio: 'ignore' },
         )

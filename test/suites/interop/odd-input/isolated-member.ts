@@ -140,7 +140,7 @@ export class IsolatedMember {
     await this.kill()
     rmSync(this.process.dataDir, { recursive: true })
     await promisify(execFile)(process.execPath, [
-      ...[join(ROOT, 'bin/etcdutl'), 'snapshot', 'restore', file, '--name=n'],
+      ...[join(ROOT, 'bin/etcdutl'), 'snapshot', 'restore', file, '--name=n', '--bump-revision=0'],
       ...[`--data-dir=${this.process.dataDir}`, `--initial-cluster=n=${PEER_URL}`],
       `--initial-advertise-peer-urls=${PEER_URL}`,
     ])

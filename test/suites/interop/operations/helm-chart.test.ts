@@ -5,7 +5,6 @@ import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { parse } from 'yaml'
-import { clockRevision } from '../../../../src/base/revision-bump.js'
 import { given } from '../../../config/given.js'
 import { expectGolden } from '../../../config/golden.js'
 import { CHART, containerOf, helm, render } from '../support/helm.js'
@@ -168,16 +167,13 @@ describeWith(['helm'], 'the Helm chart', () => {
     ).toEqual(['--backup-compression=gzip', '--backup-encryption-recipients=age1a,age1b'])
   })
 
-  test('a restore bumps the revision by the clock, unless the amount is given', async () => {
+  test('a restore leaves the revision bump to etcdutl, unless the amount is given', async () => {
     const bumpOf = async (more: object): Promise<number> => {
       const objects = await render({ restore: { existingClaim: 'c', path: 'p', ...more } })
       const job = JSON.stringify(objects.get('Job/db-restore'))
       return Number(/--bump-revision=(\d+)"/.exec(job)?.[1])
     }
-    const before = clockRevision(Date.now() - 1000)
-    const bump = await bumpOf({})
-    expect(bump).toBeGreaterThanOrEqual(before)
-    expect(bump).toBeLessThanOrEqual(clockRevision(Date.now()))
+    expect(await bumpOf({})).toBeNaN()
     for (const bumpRevision of [0, 5]) expect(await bumpOf({ bumpRevision })).toBe(bumpRevision)
   })
 

@@ -38,6 +38,12 @@ const toolOf = (version: Version): readonly string[] => {
   return [onPath(version === '3.4' ? 'etcdctl' : `etcdutl-${version}`)]
 }
 
+/** Only our tool bumps the revision by default, which changes the hash. */
+const restoreBy = (version: Version): readonly string[] => [
+  ...[...toolOf(version), 'snapshot', 'restore'],
+  ...(version === 'ours' ? ['--bump-revision=0'] : []),
+]
+
 /**
  * The number of live keys, as 3.6 and later count them; earlier versions count the entries of all
  * buckets.
@@ -161,7 +167,7 @@ describeWith(
             const data = join(directory, own, 'data')
             const to = ['--data-dir', data, '--name', 'n', '--initial-cluster', `n=${peerUrl}`]
             const urls = ['--initial-advertise-peer-urls', peerUrl]
-            await run([...toolOf(by), 'snapshot', 'restore', file, ...to, ...urls])
+            await run([...restoreBy(by), file, ...to, ...urls])
             expect(await hashOfFile(join(data, 'member/snap/db')), own).toBe(hash)
             // A member starts on each tool's result once.
             if (IS_LONG || saved === turn) await goesOn(version, own, peerUrl)
@@ -188,7 +194,7 @@ describeWith(
         const own = `v2-${version}-by-${by}`
         const to = ['--data-dir', join(directory, own, 'data'), '--name', 'n']
         const urls = ['--initial-cluster', `n=${peerUrl}`, '--initial-advertise-peer-urls', peerUrl]
-        await run([...toolOf(by), 'snapshot', 'restore', file, ...to, ...urls])
+        await run([...restoreBy(by), file, ...to, ...urls])
         return start(SERVERS[by], own, peerUrl)
       }
       const indexOf = async ({ clientUrl }: MemberProcess): Promise<number> => {
