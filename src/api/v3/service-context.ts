@@ -1,6 +1,7 @@
 import type { MemoryBudget } from '../../base/scheduling/memory-budget.js'
 import type { Log } from '../../ports/log.js'
 import type { Passwords } from '../../ports/passwords.js'
+import type { SnapshotOrigin } from '../../store/backend/snapshot-origin.js'
 import type { Access } from './access.js'
 import type { LoginThrottle } from './auth/login-throttle.js'
 import type { ClientVersionCounts } from './client-version-counts.js'
@@ -37,6 +38,8 @@ export interface ServiceContext {
   readonly queuedCalls?: QueuedCalls | undefined
   /** Whether clients are not served yet, so that every call is the server's own. Default: no. */
   readonly isStarting?: () => boolean
+  /** The record in a snapshot that a client downloads. Default: none. */
+  readonly snapshotOrigin?: () => SnapshotOrigin
   readonly log?: Log
   /** Called when a client's defragmentation starts and when it ends. */
   readonly onDefragment?: (isRunning: boolean) => void

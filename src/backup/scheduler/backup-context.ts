@@ -6,6 +6,7 @@ import type { CapturedSnapshot } from '../../member/snapshot/snapshotter.js'
 import type { Log } from '../../ports/log.js'
 import type { Backend } from '../../store/backend/backend.js'
 import type { BackendSnapshots } from '../../store/backend/backend-snapshots.js'
+import type { SnapshotOrigin } from '../../store/backend/snapshot-origin.js'
 import type { BackupEncoder } from '../backup-encoder.js'
 import type { BackupTarget } from '../backup-target.js'
 import type { LastSnapshot } from '../last-snapshot.js'
@@ -29,6 +30,8 @@ export interface BackupContext {
   readonly member: SavedMember
   /** The owner of the files (`StoreName.member`). Several members may share a directory. */
   readonly memberId: string
+  /** The record in each snapshot. Default: none. */
+  readonly origin?: () => SnapshotOrigin
   readonly target: BackupTarget
   readonly encoder: BackupEncoder
   readonly lastSnapshot: LastSnapshot

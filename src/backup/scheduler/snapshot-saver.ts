@@ -72,12 +72,13 @@ export class SnapshotSaver {
   /** `onCut` returns the v2 store if it has frozen it, so that this is not done twice. */
   #openFile(onCut?: () => FrozenStore | undefined): Promise<DatabaseFile> {
     const { backend, state } = this.#context.member
+    const origin = this.#context.origin?.()
     const capture = (): FrozenStore | undefined => {
       const frozen = onCut?.()
       return state.v2.holdsOnlyClusterData ? undefined : (frozen ?? state.v2.freeze())
     }
     return promised((done) =>
-      backend.whole.openDatabaseFile(done, { onCut: capture, isTransient: false }),
+      backend.whole.openDatabaseFile(done, { onCut: capture, origin, isTransient: false }),
     )
   }
 

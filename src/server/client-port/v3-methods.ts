@@ -24,6 +24,7 @@ import type { Log } from '../../ports/log.js'
 import type { Passwords } from '../../ports/passwords.js'
 import type { RpcMethod } from '../../ports/rpc.js'
 import type { AuditLog } from '../auth/audit-log.js'
+import { snapshotOriginOf } from '../bootstrap/saved-history-id.js'
 import { reportGrpcHealth } from '../maintenance/grpc-health.js'
 
 interface V3Parts {
@@ -70,6 +71,7 @@ export function v3Methods(parts: V3Parts): readonly RpcMethod[] {
     fullDiskGate: parts.fullDiskGate,
     queuedCalls: parts.queuedCalls,
     isStarting: parts.isStarting,
+    snapshotOrigin: () => snapshotOriginOf(member.membership.clusterId, config.dataDir),
     onError: parts.onError,
     ...(config.stopGrpcOnDefragmentation ? { onDefragment } : {}),
   }

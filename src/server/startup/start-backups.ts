@@ -12,6 +12,7 @@ import type { StartPoint } from '../../member/compose/start-point.js'
 import { nodeDisk } from '../../platform/fs/disk.js'
 import { failureWithOwner } from '../../platform/fs/owner-hint.js'
 import type { Entry } from '../../wire/raftpb.js'
+import { snapshotOriginOf } from '../bootstrap/saved-history-id.js'
 import { missedEntries } from './missed-entries.js'
 import type { StartupContext } from './phases.js'
 
@@ -102,7 +103,8 @@ async function setUpBackups(
   return {
     onEntryApplied: archive && ((entry) => archive.append(entry)),
     run: (member) => {
-      const backups = new BackupScheduler(schedule, { ...shared, wallMs, member, archive })
+      const origin = () => snapshotOriginOf(start.clusterId, config.dataDir)
+      const backups = new BackupScheduler(schedule, { ...shared, wallMs, member, archive, origin })
       closers.add('backups', () => backups.stop())
       void backups.checkLocation()
       timers.every(backups.pollIntervalMs, () => void backups.poll())

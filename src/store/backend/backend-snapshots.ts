@@ -8,6 +8,7 @@ import { BackendView } from './backend-view.js'
 import type { BatchWriter } from './batch-writer.js'
 import { createDatabaseFile } from './database-file.js'
 import type { ReadGate } from './read-gate.js'
+import type { SnapshotOrigin } from './snapshot-origin.js'
 import { createSnapshotBody, type StoreSnapshot } from './snapshot-stream.js'
 
 interface BackendSnapshotsOptions {
@@ -25,6 +26,12 @@ export type SnapshotForm = 'segments' | 'etcd'
 
 /** Called at the entry that a file is taken at. Returns the v2 store, if the file is to have it. */
 type CaptureV2 = () => FrozenStore | undefined
+
+interface DatabaseFileOptions {
+  readonly onCut?: CaptureV2
+  readonly origin?: SnapshotOrigin | undefined
+  readonly isTransient?: boolean
+}
 
 /**
  * Point-in-time views of all buckets: a snapshot for another member, a database file or a hash.
@@ -73,10 +80,7 @@ export class BackendSnapshots {
    */
   openDatabaseFile(
     done: CompletionWith<DatabaseFile | undefined>,
-    {
-      onCut,
-      isTransient = true,
-    }: { readonly onCut?: CaptureV2; readonly isTransient?: boolean } = {},
+    { onCut, origin, isTransient = true }: DatabaseFileOptions = {},
   ): () => void {
     const { defer, writer } = this.#options
     let isCancelled = false
@@ -97,7 +101,7 @@ export class BackendSnapshots {
         done(error, file)
       }
       const v2 = store && { store, index: writer.writtenIndex }
-      createDatabaseFile(view, defer, { isTransient, v2 }).then(
+      createDatabaseFile(view, defer, { isTransient, v2, origin }).then(
         (file) => finish(undefined, file),
         (error: Error) => finish(error, undefined),
       )

@@ -7,12 +7,14 @@ import { type BucketSource, planDatabase } from '../bolt/database-writer.js'
 import { INLINE_BYTES_MAX } from '../bolt/page-encoder.js'
 import type { BackendView } from './backend-view.js'
 import { BUCKETS } from './buckets.js'
+import { encodeOrigin, type SnapshotOrigin } from './snapshot-origin.js'
 import { v2BucketOf } from './v2-bucket.js'
 
 interface FileOptions {
   readonly isTransient?: boolean
   /** A v2 store to include, and the entry at which both it and the view were taken. */
   readonly v2?: { readonly store: FrozenStore; readonly index: LogIndex } | undefined
+  readonly origin?: SnapshotOrigin | undefined
 }
 
 /**
@@ -23,7 +25,7 @@ interface FileOptions {
 export async function createDatabaseFile(
   view: BackendView,
   defer: (task: () => void) => void,
-  { isTransient = false, v2 }: FileOptions = {},
+  { isTransient = false, v2, origin }: FileOptions = {},
 ): Promise<DatabaseFile> {
   const pause = async (): Promise<void> => {
     await new Promise<void>((resolve) => defer(resolve))
@@ -50,7 +52,7 @@ export async function createDatabaseFile(
   })
   try {
     if (v2 !== undefined) sources.push(await v2BucketOf(v2.store, v2.index, pause))
-    const planned = await planDatabase(sources)
+    const planned = await planDatabase(sources, undefined, origin && encodeOrigin(origin))
     const parts = planned.parts(isTransient)
     return {
       bytes: planned.bytes,

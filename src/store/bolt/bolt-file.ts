@@ -1,5 +1,6 @@
 import { invariant } from '../../base/invariant.js'
 import {
+  ANNOTATION,
   BUCKET_HEADER_BYTES,
   fnv1a,
   HEADER_BYTES,
@@ -32,6 +33,8 @@ export const DEPTH_MAX = 64
 const NODE_BYTES_MAX = 2 ** 31
 
 interface BoltMeta {
+  /** The position of the meta page in the file. */
+  readonly offset: number
   readonly pageBytes: number
   readonly root: number
   /** The freelist page; undefined if the freelist is not stored. */
@@ -90,12 +93,18 @@ export class BoltFile {
     if (sum !== fnv1a(bytes.subarray(0, META.checkedBytes))) return undefined
     const isListed = view.getBigUint64(32, true) !== NO_FREELIST
     return {
+      offset,
       pageBytes,
       root: readPageId(view, 16),
       freelist: isListed ? readPageId(view, 32) : undefined,
       highWater: readPageId(view, 40),
       transaction: view.getBigUint64(48, true),
     }
+  }
+
+  /** The annotation in the current meta page, padded with zeros. */
+  annotation(): Uint8Array {
+    return this.#readAt(this.meta.offset + ANNOTATION.offset, ANNOTATION.bytes)
   }
 
   /** Names of the buckets, in bytewise order. */

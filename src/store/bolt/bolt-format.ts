@@ -35,6 +35,12 @@ export const META = {
   version: 2,
 } as const
 
+/**
+ * A range of a meta page that bbolt never reads. It writes zeros there with each transaction, and
+ * in each copy of a database, so an annotation cannot outlive the contents that it describes.
+ */
+export const ANNOTATION = { offset: 256, bytes: 256 } as const
+
 export const viewOf = (bytes: Uint8Array): DataView =>
   new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength)
 

@@ -45,10 +45,12 @@ const PART_BYTES = 256 * 1024
 /**
  * Plans a bbolt file in a first pass over all rows; a second pass produces its pages. `buckets`
  * must be in bytewise name order. Memory: about 10 bytes per 4 KiB page, plus the current part.
+ * For `annotation`, see `ANNOTATION`.
  */
 export async function planDatabase(
   buckets: readonly BucketSource[],
   onRow?: () => void,
+  annotation?: Uint8Array,
 ): Promise<PlannedDatabase> {
   const planned: PlannedBucket[] = []
   for (const source of buckets) {
@@ -58,7 +60,7 @@ export async function planDatabase(
   return {
     bytes: pages * PAGE_BYTES,
     async *parts(isTransient = false) {
-      yield headerPages(planned, pages)
+      yield headerPages(planned, pages, annotation)
       for (const [at, { content }] of planned.entries()) {
         const source = buckets[at]
         if (source === undefined || !(content instanceof BucketPlan)) continue

@@ -1,4 +1,6 @@
+import { invariant } from '../../base/invariant.js'
 import {
+  ANNOTATION,
   BUCKET_HEADER_BYTES,
   ELEMENT_BYTES,
   ELEMENT_IS_BUCKET,
@@ -100,10 +102,18 @@ function listPages(buckets: readonly PlannedBucket[]): number {
 }
 
 /** The pages before the first tree. Buckets are in bytewise name order; `pages` is the total. */
-export function headerPages(buckets: readonly PlannedBucket[], pages: number): Uint8Array {
+export function headerPages(
+  buckets: readonly PlannedBucket[],
+  pages: number,
+  annotation?: Uint8Array,
+): Uint8Array {
   const rootPages = listPages(buckets)
   const bytes = new Uint8Array((ROOT_PAGE + rootPages) * PAGE_BYTES)
   for (const page of [0, 1]) bytes.set(metaPage(page, pages), page * PAGE_BYTES)
+  if (annotation !== undefined) {
+    invariant(annotation.length <= ANNOTATION.bytes, 'an annotation fits in the meta page')
+    bytes.set(annotation, PAGE_BYTES + ANNOTATION.offset)
+  }
   const freelist = viewOf(bytes.subarray(FREELIST_PAGE * PAGE_BYTES))
   writeHeader(freelist, { page: FREELIST_PAGE, flags: PAGE_FREELIST, count: 0, pages: 1 })
   const entries = buckets.map((bucket) => ({

@@ -44,6 +44,7 @@ const swap = (key: string, from: string, to: string) => ({
 })
 const hashOf = async (dataDir: string): Promise<string> => (await run('hashkv', dataDir)).out
 
+/** Like a snapshot of etcd, the file has no record of its cluster. */
 async function saveBackup(dataDir: string, path: string): Promise<void> {
   await run('export', dataDir, '--to', `${path}.export`)
   const bytes = readFileSync(`${path}.export/member/snap/db`)
@@ -150,7 +151,11 @@ test.each<[string, () => string[]]>([
   ],
   [
     'a segment from a backup that the WAL does not continue',
-    () => [copyWith(remove(SEALED), overwrite(WAL, '<c>')), at('backup.db')],
+    () => [
+      copyWith(remove(SEALED), overwrite(WAL, '<c>')),
+      at('backup.db'),
+      '--skip-restore-check',
+    ],
   ],
   [
     'a row from another corrupt directory',
@@ -226,7 +231,10 @@ test('a committed comparison with a lost value makes its writes uncertain', asyn
   const txn = { ...swap('old\n', '<old>', ''), success: [{ requestPut: pair('z', '<z2>') }] }
   await withMember(dataDir, (post) => post('kv/txn', txn).catch(ignore))
   expect((await rescue(dataDir)).listed).toEqual(['lost old\n', 'uncertain z'])
-  expect(await rescue(dataDir, at('backup.db'))).toMatchObject({ code: 0, keys: { z: '<z2>' } })
+  expect(await rescue(dataDir, at('backup.db'), '--skip-restore-check')).toMatchObject({
+    code: 0,
+    keys: { z: '<z2>' },
+  })
 })
 
 test('the report shows the damage, and escapes keys', async () => {

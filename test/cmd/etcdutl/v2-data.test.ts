@@ -1,6 +1,8 @@
 // Goal: a snapshot carries the v2 store, only to those who may read it, and every kind of restore
 // brings it back. Method: in-process members, saved by `etcdctl`, and read again after a restore.
+import { createHash } from 'node:crypto'
 import {
+  appendFileSync,
   cpSync,
   mkdirSync,
   mkdtempSync,
@@ -23,7 +25,9 @@ import {
 import { writeDatabase } from '../../../src/cmd/etcdutl/datadir/write-files.js'
 import { Etcd, type EtcdOptions } from '../../../src/server/etcd.js'
 import { BUCKETS } from '../../../src/store/backend/buckets.js'
+import { originOfDatabase } from '../../../src/store/backend/snapshot-origin.js'
 import { V2_BUCKET } from '../../../src/store/backend/v2-bucket.js'
+import { fnv1a, HEADER_BYTES, META } from '../../../src/store/bolt/bolt-format.js'
 import { etcdutl } from '../../backup/run-etcdutl.js'
 import { until } from '../../support/until.js'
 import { Operator } from '../etcdctl/pasted-command.js'
@@ -128,6 +132,30 @@ test('v2 data of another index is not restored', async () => {
   expect(await keysIn('stale')).toEqual([])
 })
 
+test('v2 data in a file that an offline tool has changed needs --v2-data', async () => {
+  // A transaction of bbolt that changes no row writes the other meta page, with the next id.
+  const bytes = readFileSync(at('saved.db'))
+  const meta = bytes.subarray(HEADER_BYTES, HEADER_BYTES + META.bytes)
+  meta.writeBigUInt64LE(2n, 48)
+  meta.writeBigUInt64LE(fnv1a(meta.subarray(0, META.checkedBytes)), META.checkedBytes)
+  writeFileSync(at('changed.db'), bytes)
+  expect(originOfDatabase(readDatabase(at('saved.db')))).toBeDefined()
+  expect(originOfDatabase(readDatabase(at('changed.db')))).toBeUndefined()
+  const words = [
+    'snapshot',
+    'restore',
+    at('changed.db'),
+    '--skip-hash-check',
+    '--data-dir',
+    at('x'),
+  ]
+  expect((await etcdutl(...words)).error).toMatch(/--v2-data=restore.*--v2-data=omit/)
+  expect((await etcdutl(...words, '--v2-data=yes')).error).toContain('must be "restore" or "omit"')
+  await restore(at('changed.db'), 'forced', '--skip-hash-check', '--v2-data=restore')
+  await restore(at('changed.db'), 'omitted', '--skip-hash-check', '--v2-data=omit')
+  expect([await keysIn('forced'), await keysIn('omitted')]).toEqual([ALL, []])
+})
+
 test('corrupt v2 data fails a restore that skips the hash check', async () => {
   const bytes = readFileSync(at('saved.db'))
   bytes.write('"Value":"eno"', bytes.indexOf('"Value":"one"'))
@@ -153,6 +181,7 @@ test.each([
   })
   const name = stores()[0]?.name ?? ''
   cpSync(join(backupDir, name), at(name))
+  if (compression === undefined) expect(originOfDatabase(readDatabase(at(name)))).toBeDefined()
   await restore(at(name), `from-${interval}`)
   expect(await keysIn(`from-${interval}`)).toEqual(ALL)
 })
@@ -181,76 +210,85 @@ test('a rescue takes the v2 keys from a snapshot that is newer than the director
   expect(await keysIn('rescued')).toEqual(ALL)
 })
 
-test.each([
-  0, 20,
-])('a rescue keeps the v2 writes since a restore; %d more entries', async (count) => {
+const readKeys = (name: string, ...keys: string[]) =>
+  using(name, (etcd) => Promise.all(keys.map(async (key) => (await etcd.client().get(key))?.value)))
+
+describe.each([
+  ['bumped', [], 'belongs to another cluster', /its history differs/],
+  [
+    'unbumped',
+    ['--bump-revision=0'],
+    'its history differs',
+    /records no history id.*add --skip-restore-check/,
+  ],
+])('a rescue after a %s restore', (name, flags, reason, withoutRecord) => {
+  const file = (what: string): string => at(`${name}-${what}.db`)
+
   // The restored member has its old id, and its Raft log starts again.
-  const [name, file] = [`rewritten-${count}`, at(`rewritten-${count}.db`)]
-  await using(`${name}-old`, async (etcd) => {
-    for (let round = 0; round < 10; round++) await putKey(etcd, 'early', 'old')
-    await save(etcd, `${name}.db`)
+  beforeAll(async () => {
+    await using(`${name}-old`, async (etcd) => {
+      await etcd.client().put('base', 'old')
+      await save(etcd, `${name}-base.db`)
+      for (let round = 0; round < 20; round++) await etcd.client().put('undone', 'old')
+      await save(etcd, `${name}-undone.db`)
+    })
+    await restore(file('base'), name, ...flags)
+    await using(name, async (etcd) => {
+      await etcd.client().put('k', 'saved')
+      await save(etcd, `${name}-later.db`)
+      await etcd.client().put('k', 'last')
+    })
+    rmSync(at(name, 'member/leveldb'), { recursive: true })
   })
-  await restore(file, name)
-  await using(name, async (etcd) => {
-    await putKey(etcd, 'early', KEYS.early)
-    for (let round = 0; round < count; round++) await etcd.client().put('v3', 'value')
-  })
-  await etcdutl('rescue', at(name), file, '--data-dir', at(`${name}-rescued`))
-  expect(await keysIn(`${name}-rescued`)).toEqual(['early'])
-})
 
-test.each([
-  [2, [], 'its history differs'],
-  [30, [], 'new'],
-  [3, ['leveldb', 'imported.db'], 'may be from before that restore'],
-  [31, ['leveldb', 'imported.db'], 'may be from before that restore'],
-])('a rescue does not drop %d v3 writes since a restore that only the WAL has', async (count, lost, outcome) => {
-  const [name, file] = [`unflushed-${count}`, at(`unflushed-${count}.db`)]
-  await using(`${name}-old`, async (etcd) => {
-    for (let round = 0; round < 20; round++) await etcd.client().put('first', 'old')
-    await etcd.client().put('k', 'new')
-    await save(etcd, `${name}.db`)
+  test('rejects a backup from before it, even with --skip-restore-check', async () => {
+    const { error } = await etcdutl('rescue', at(name), file('undone'), '--skip-restore-check')
+    expect(error).toContain(reason)
   })
-  await restore(file, name)
-  const writeAndCopy = async (etcd: Etcd) => {
-    for (let round = 0; round < count; round++)
-      await etcd.client().put(round ? 'k' : 'first', 'new')
-    cpSync(at(name), at(`${name}-killed`), { recursive: true })
-  }
-  await using(name, writeAndCopy, { backendBatchInterval: 3_600_000 })
-  for (const part of lost) rmSync(at(`${name}-killed/member/${part}`), { recursive: true })
-  const read = async (etcd: Etcd) => (await etcd.client().get('first'))?.value
-  const { error } = await etcdutl(
-    'rescue',
-    at(`${name}-killed`),
-    file,
-    '--data-dir',
-    at(`${name}-rescued`),
-  )
-  expect(error || (await using(`${name}-rescued`, read))).toContain(outcome)
-})
 
-test('a rescue without backends rejects the restored backup, but accepts a repeated restore', async () => {
-  await using('leased-old', async (etcd) => {
-    for (let round = 0; round < 5; round++) await etcd.client().put('k', 'old')
-    await save(etcd, 'leased.db')
+  test('rejects that backup also if it has no record', async () => {
+    const store = await openDatabase(file('undone'))
+    await writeDatabase(file('plain'), changedBuckets(store, new Map()))
+    await store.close()
+    appendFileSync(
+      file('plain'),
+      createHash('sha256')
+        .update(readFileSync(file('plain')))
+        .digest(),
+    )
+    const { error } = await etcdutl('rescue', at(name), file('plain'))
+    expect(error).toMatch(withoutRecord)
   })
-  await restore(at('leased.db'), 'leased')
-  await using('leased', async (etcd) => {
-    const lease = await etcd.client().lease(3600)
-    for (let round = 0; round < 10; round++)
-      await etcd.client().put(`leased/${round}`, 'new', { lease: lease.id })
-  })
-  for (const part of ['leveldb', 'imported.db'])
-    rmSync(at('leased/member', part), { recursive: true })
-  const { error } = await etcdutl('rescue', at('leased'), at('leased.db'))
-  expect(error).toContain('may be from before that restore')
 
-  await restore(at('leased.db'), 'leased-again')
-  await etcdutl('rescue', at('leased'), at('leased-again'), '--data-dir', at('leased-rescued'))
-  const read = (etcd: Etcd) =>
-    Promise.all(['k', 'leased/0'].map(async (key) => (await etcd.client().get(key))?.value))
-  expect(await using('leased-rescued', read)).toEqual(['old', 'new'])
+  test('accepts a later backup, if the directory has the history id', async () => {
+    const copy = `${name}-copy`
+    cpSync(at(name), at(copy), { recursive: true })
+    rmSync(at(copy, 'member/imported.db'))
+    const { error } = await etcdutl(
+      'rescue',
+      at(copy),
+      file('later'),
+      '--data-dir',
+      at(`${copy}-new`),
+    )
+    expect(error || (await readKeys(`${copy}-new`, 'base', 'k'))).toEqual(['old', 'last'])
+    rmSync(at(copy, 'member/history'))
+    const sources = ['rescue', at(copy), file('later')]
+    expect((await etcdutl(...sources)).error).toContain('no directory has a history id')
+    expect((await etcdutl(...sources, '--skip-restore-check')).out).toContain(
+      '--skip-restore-check',
+    )
+  })
+
+  test('accepts the repetition of the restore that its error describes', async () => {
+    rmSync(at(name, 'member/imported.db'))
+    const { error } = await etcdutl('rescue', at(name), file('base'))
+    const [bump = ''] = /--bump-revision[^,]*/.exec(error) ?? []
+    await restore(file('base'), `${name}-again`, ...bump.split(' '))
+    const sources = [at(name), at(`${name}-again`)]
+    const rescued = await etcdutl('rescue', ...sources, '--data-dir', at(`${name}-new`))
+    expect(rescued.error || (await readKeys(`${name}-new`, 'base', 'k'))).toEqual(['old', 'last'])
+  })
 })
 
 test('a rescue accepts a later backup if the last writes of the WAL changed nothing', async () => {
@@ -265,28 +303,6 @@ test('a rescue accepts a later backup if the last writes of the WAL changed noth
   const sources = [at('unchanged-killed'), at('unchanged.db')]
   await etcdutl('rescue', ...sources, '--data-dir', at('unchanged-rescued'))
   expect(await keysIn('unchanged-rescued')).toEqual(['early'])
-})
-
-test('a rescue without backends accepts a backup after a restore with --skip-restore-check', async () => {
-  await using('continued-old', (etcd) => save(etcd, 'continued-old.db'))
-  await restore(at('continued-old.db'), 'continued')
-  await using('continued', async (etcd) => {
-    await etcd.client().put('k', 'first')
-    cpSync(at('continued'), at('lagging'), { recursive: true })
-    await etcd.client().put('k', 'saved')
-    await expect(etcd.client().put('unleased', 'failed', { lease: 7n })).rejects.toThrow('lease')
-    await save(etcd, 'continued.db')
-    await etcd.client().put('k', 'last')
-  })
-  const directories = [at('continued'), at('lagging')]
-  for (const one of directories)
-    for (const part of ['leveldb', 'imported.db'])
-      rmSync(join(one, 'member', part), { recursive: true })
-  const sources = [...directories, at('continued.db'), '--skip-restore-check']
-  expect((await etcdutl('rescue', ...sources)).out).toContain('--skip-restore-check')
-  const { error } = await etcdutl('rescue', ...sources, '--data-dir', at('continued-rescued'))
-  const read = async (etcd: Etcd) => (await etcd.client().get('k'))?.value
-  expect(error || (await using('continued-rescued', read))).toBe('last')
 })
 
 describe('a snapshot as member/snap/db', () => {

@@ -87,7 +87,8 @@ function serve(
       })
   }
   const onCut = () => (v2.holdsOnlyClusterData ? undefined : v2.freeze())
-  call.onCancel(backend.whole.openDatabaseFile(onOpened, { onCut }))
+  const origin = context.snapshotOrigin?.()
+  call.onCancel(backend.whole.openDatabaseFile(onOpened, { onCut, origin }))
 }
 
 /** Resolves to whether the whole file was sent. */

@@ -6,6 +6,7 @@ import {
 } from '../../../member/compose/backend-position.js'
 import type { EngineEntry } from '../../../ports/key-value-engine.js'
 import { bucketByte, engineKey } from '../../../store/backend/buckets.js'
+import type { SnapshotOrigin } from '../../../store/backend/snapshot-origin.js'
 import { LiveKeys } from '../backend/live-keys.js'
 import { counterOf } from '../backend/stored-rows.js'
 import { detached, type FoundRow, type RowGap, type RowItem } from './segment-rows.js'
@@ -22,6 +23,8 @@ export interface BackendSource {
   readonly smallBuckets: readonly EngineEntry[]
   /** Reads the v2 store, if this is a saved snapshot that has one. Throws BoltFileError. */
   readonly v2State?: (() => Uint8Array) | undefined
+  /** The cluster that saved it, if this is a snapshot that records one. */
+  readonly origin?: SnapshotOrigin | undefined
   /** Reads bucket `key` from disk, in revision order. */
   readonly rows: () => AsyncIterable<readonly RowItem[]> | Iterable<readonly RowItem[]>
 }

@@ -7,6 +7,7 @@ import { readV2State } from '../../../server/datadir/etcd-database-file.js'
 import { isDiskError, namesIn } from '../../../server/recovery/data-location.js'
 import { inspectLevelDb } from '../../../server/recovery/inspect-leveldb.js'
 import { BUCKETS, bucketRange, engineKey } from '../../../store/backend/buckets.js'
+import { originOfDatabase } from '../../../store/backend/snapshot-origin.js'
 import { v2StateOfDatabase } from '../../../store/backend/v2-bucket.js'
 import { SEGMENT_LIST_RANGE } from '../../../store/segments/segment-list.js'
 import type { StoreAccess } from '../backend/file-lock.js'
@@ -51,7 +52,7 @@ export async function boltSource(path: string, access: StoreAccess): Promise<Bac
       })),
     )
     const v2State = v2StateOfDatabase(file) && (() => readV2State(path))
-    return { kind: 'bbolt', path, smallBuckets, v2State, rows }
+    return { kind: 'bbolt', path, smallBuckets, v2State, origin: originOfDatabase(file), rows }
   } finally {
     await close()
   }

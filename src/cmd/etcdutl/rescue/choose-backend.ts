@@ -19,7 +19,7 @@ export async function chooseBackend(
   copies.sort((a, b) => b.position.index - a.position.index)
   const reach = log.reachFrom(copies[0]?.position.index ?? 0)
   let best: RepairedBackend | undefined
-  // A backup comes last, because its index may count the entries of a cluster before a restore.
+  // A backup comes last, because only the operator may have vouched for its history.
   const isLast = (copy: BackendCopy): boolean =>
     backups.includes(copy) && !survivors.every((one) => mayConflictWith(one, copy))
   const candidates = copies

@@ -1,4 +1,3 @@
-import { V2Store } from '../../../core/v2store/store.js'
 import { confStateOf } from '../../../member/compose/backend-position.js'
 import type { Entry, Snapshot } from '../../../wire/raftpb.js'
 import type { BackendCopy } from './backend-copy.js'
@@ -10,16 +9,7 @@ export interface IndexRange {
   readonly to: number
 }
 
-function v2IndexOf({ data }: Snapshot): number {
-  const store = new V2Store()
-  store.recover(data, 'cluster')
-  return store.index
-}
-
-/**
- * A saved snapshot counts only if it is newer than the snapshot files and the entries after them.
- * Its Raft index alone does not show that, because a restored cluster counts from 1 again.
- */
+/** A saved snapshot counts only if it is newer than the snapshot files and the entries after them. */
 function newestSnapshot(
   survivors: readonly Survivor[],
   backups: readonly BackendCopy[],
@@ -35,8 +25,7 @@ function newestSnapshot(
   if (saved?.v2State === undefined) return file
   const { index, term, membership } = saved.position
   const metadata = { index, term, confState: confStateOf(membership) }
-  const snapshot = { data: saved.v2State(), metadata }
-  return file !== undefined && v2IndexOf(snapshot) < v2IndexOf(file) ? file : snapshot
+  return { data: saved.v2State(), metadata }
 }
 
 /** The Raft log of the newest survivor, with its gaps filled from the others where that is safe. */

@@ -10,6 +10,28 @@ import { type BackendCopy, forEachLiveRow, surveyBackend } from './backend-copy.
 import { checksumOf, type FoundRow, revisionText } from './segment-rows.js'
 import type { Survivor } from './survivor.js'
 
+const isUnusedRestore = ({ end, snapshot }: Survivor): boolean =>
+  end.term === RESTORE_TERM && snapshot?.metadata.term === RESTORE_TERM
+
+/**
+ * Counts a repetition of the restore that began a cluster as a directory of that cluster. Its own
+ * cluster id may differ, because only an explicit amount can repeat an automatic revision bump.
+ */
+export function withRepeatedRestores(survivors: readonly Survivor[]): readonly Survivor[] {
+  return survivors.map((one) => {
+    const [backend] = one.backends
+    if (!isUnusedRestore(one) || backend === undefined) return one
+    const revision = Math.max(backend.revision, backend.compaction.scheduled, 1)
+    const original = survivors.find(
+      (other) =>
+        !isUnusedRestore(other) &&
+        (other.historyId.baseRevision ?? revision) === revision &&
+        one.members.some(({ id }) => id === other.id),
+    )
+    return { ...one, clusterId: original?.clusterId ?? one.clusterId }
+  })
+}
+
 /** Throws unless all directories have one history. `survivors` has the newest first. */
 export async function assertOneHistory(survivors: readonly Survivor[]): Promise<void> {
   assertOneCluster(survivors)

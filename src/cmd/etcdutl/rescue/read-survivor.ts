@@ -4,12 +4,8 @@ import { CommandFailure } from '../../../cli/command-failure.js'
 import { type ClusterMember, parseMember } from '../../../core/membership/cluster-member.js'
 import { readMembershipTree } from '../../../core/membership/membership-tree.js'
 import { V2Store } from '../../../core/v2store/store.js'
-import {
-  type HistoryId,
-  parseHistoryId,
-  UNKNOWN_HISTORY,
-} from '../../../net/peer/context/history-id.js'
 import { nodeDisk } from '../../../platform/fs/disk.js'
+import { savedHistoryId } from '../../../server/bootstrap/saved-history-id.js'
 import { importSource } from '../../../server/datadir/etcd-database-file.js'
 import { DIVERGENCE_MARKER, readRollback } from '../../../server/datadir/rollback-marker.js'
 import {
@@ -19,7 +15,6 @@ import {
   memberPath,
   namesIn,
 } from '../../../server/recovery/data-location.js'
-import { HISTORY_FILE } from '../../../server/recovery/inspect-restore.js'
 import { inspectWal, intactSnapshots } from '../../../server/recovery/inspect-wal.js'
 import { RESTORE_TERM } from '../../../server/recovery/restore-snapshot.js'
 import { INSTALLING, LIVE, stagedName } from '../../../store/backend/engine-names.js'
@@ -31,7 +26,7 @@ import type { StoreAccess } from '../backend/file-lock.js'
 import { assertExists, hasLevelDbBackend } from '../backend/open-backend.js'
 import { type BackendCopy, surveyBackend } from './backend-copy.js'
 import { boltSource, fragmentsSource, levelSources } from './backend-sources.js'
-import { type OnDamage, readDamagedFile } from './read-file.js'
+import type { OnDamage } from './read-file.js'
 import { SalvagedWal } from './salvage-wal.js'
 import type { Survivor } from './survivor.js'
 
@@ -104,17 +99,6 @@ function walProblem(location: DataLocation): string | undefined {
   }
 }
 
-/**
- * The history id of a directory. The file has two copies of the id, and an id without an equal copy
- * may be corrupt.
- */
-function historyIdIn(location: DataLocation): HistoryId {
-  const path = memberPath(location, HISTORY_FILE)
-  if (nodeDisk.stat(path)?.kind !== 'file') return UNKNOWN_HISTORY
-  const [text, copy] = textFromBytes(readDamagedFile(path, () => undefined)).split('\n')
-  return text === copy ? parseHistoryId(text) : UNKNOWN_HISTORY
-}
-
 /** Reads whatever is intact in a data directory, without modifying it. */
 export async function readSurvivor(paths: DataPaths, access: StoreAccess): Promise<Survivor> {
   const { dataDir, walDir } = paths
@@ -158,7 +142,7 @@ export async function readSurvivor(paths: DataPaths, access: StoreAccess): Promi
     dataDir,
     id: wal.metadata ? memberId(wal.metadata.NodeID) : (onlyId ?? NO_MEMBER),
     clusterId: wal.metadata && clusterId(wal.metadata.ClusterID),
-    historyId: historyIdIn(location),
+    historyId: savedHistoryId(dataDir),
     members,
     snapshot,
     entries,

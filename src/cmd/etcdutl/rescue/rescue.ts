@@ -22,7 +22,7 @@ import { walPath } from '../backend/open-backend.js'
 import type { CommandContext } from '../context/command-context.js'
 import { restoreSnapshot } from '../snapshot/restore.js'
 import { Loss } from './loss.js'
-import { assertOneHistory } from './one-history.js'
+import { assertOneHistory, withRepeatedRestores } from './one-history.js'
 import { type BackupFile, readBackup, withBackupFiles } from './read-backup.js'
 import { readSurvivor } from './read-survivor.js'
 import { reportOf, type Unreadable } from './report.js'
@@ -157,7 +157,7 @@ export async function rescue(read: ParsedArgs, tools: CommandContext): Promise<v
       }
     }
     await withBackupFiles(read.args.filter(isBackup), read.values.list('identity-file'), (files) =>
-      rescueFrom(read, newestFirst(survivors), unreadable, files, tools),
+      rescueFrom(read, newestFirst(withRepeatedRestores(survivors)), unreadable, files, tools),
     )
   } finally {
     for (const lock of locks) lock.release()
