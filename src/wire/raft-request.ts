@@ -34,6 +34,8 @@ export type InternalAuthenticateRequest = Decoded<typeof InternalAuthenticateReq
 export const MemberAttributes = define('membershippb.Attributes', {
   name: string(1),
   clientUrls: repeated(string(2)),
+  /** Not in etcd, which ignores it. The number is far from those that etcd may add. */
+  key: string(1000),
 })
 export type MemberAttributes = Decoded<typeof MemberAttributes>
 

@@ -26,8 +26,8 @@ export function applyClusterRequest(
     membership.setVersion(version, sinks)
   } else if (entry.operation === 'clusterMemberAttrSet') {
     const { memberID, memberAttributes } = entry.request
-    const { name = '', clientUrls = [] } = memberAttributes ?? {}
-    membership.setAttributes(memberID, { name, clientUrls }, sinks)
+    const { name = '', clientUrls = [], key = '' } = memberAttributes ?? {}
+    membership.setAttributes(memberID, { name, clientUrls, key }, sinks)
   } else {
     const { enabled, ver } = entry.request
     // As in etcd, the target version is ignored unless the downgrade is enabled.

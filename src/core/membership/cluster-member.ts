@@ -18,6 +18,11 @@ export interface Attributes {
   /** Empty = not started yet. */
   readonly name: string
   readonly clientUrls: readonly string[]
+  /**
+   * The fingerprint of the member's public key; absent if none is recorded. Only the v2 tree stores
+   * it, so the backend and its hashes are the same as etcd's.
+   */
+  readonly key?: string
 }
 
 export interface ClusterMember extends RaftAttributes, Attributes {
@@ -90,8 +95,13 @@ export const encodeRaftAttributes = (attributes: RaftAttributes): string =>
   `{${raftFields(attributes).join(',')}}`
 
 /** The value of `/0/members/<id>/attributes`. */
-export const encodeAttributes = (attributes: Attributes): string =>
-  `{${attributeFields(attributes).join(',')}}`
+export function encodeAttributes(attributes: Attributes): string {
+  const key = attributes.key ? [`"key":${quoteGo(attributes.key)}`] : []
+  return `{${[...attributeFields(attributes), ...key].join(',')}}`
+}
+
+/** The same member without a recorded key. */
+export const withoutKey = ({ key: _, ...member }: ClusterMember): ClusterMember => member
 
 /** The body of `/members`, sorted by id, without its trailing newline. */
 export const encodeMembers = (members: readonly ClusterMember[]): string =>
@@ -172,7 +182,9 @@ export function parseRaftAttributes(text: string): RaftAttributes | undefined {
 
 export function parseAttributes(text: string): Attributes | undefined {
   const json = parseMap(text)
-  return json === undefined ? undefined : attributesFrom(json)
+  const attributes = json && attributesFrom(json)
+  const key = json?.get('key')
+  return attributes !== undefined && typeof key === 'string' ? { ...attributes, key } : attributes
 }
 
 /** Parses the context of an AddNode or AddLearnerNode. Returns undefined if it is invalid. */

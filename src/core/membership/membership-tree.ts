@@ -21,6 +21,7 @@ import {
   parseAttributes,
   parseRaftAttributes,
   type RaftAttributes,
+  withoutKey,
 } from './cluster-member.js'
 import { formatVersion, parseVersion, type Version } from './cluster-version.js'
 import type { MembershipTree, TreeNodeView } from './sinks.js'
@@ -82,15 +83,22 @@ const childrenOf = (tree: MembershipTree, path: string): readonly TreeNodeView[]
   return got.kind === 'event' ? (got.event.node.nodes ?? []) : []
 }
 
+/**
+ * A key counts only if it was published after the last update or promotion of its member. Deleting
+ * it with a second write would give the v2 store another index than on etcd members.
+ */
 function readMember(node: TreeNodeView): ClusterMember | undefined {
   const id = parseMemberPath(node.key)
   if (id === undefined) return undefined
-  const textAt = (path: string): string | undefined =>
-    node.nodes?.find((child) => child.key === path)?.value
-  const raft = parseRaftAttributes(textAt(`${node.key}/raftAttributes`) ?? '')
-  const attributes = parseAttributes(textAt(`${node.key}/attributes`) ?? '{}')
+  const [raftNode, attributesNode] = ['raftAttributes', 'attributes'].map((name) =>
+    node.nodes?.find((child) => child.key === `${node.key}/${name}`),
+  )
+  const raft = parseRaftAttributes(raftNode?.value ?? '')
+  const attributes = parseAttributes(attributesNode?.value ?? '{}')
   if (raft === undefined || attributes === undefined) return undefined
-  return { id, ...raft, ...attributes }
+  const member = { id, ...raft, ...attributes }
+  const isKeyCurrent = (attributesNode?.modifiedIndex ?? 0) > (raftNode?.modifiedIndex ?? 0)
+  return isKeyCurrent ? member : withoutKey(member)
 }
 
 /**

@@ -19,6 +19,7 @@ import {
   parseMember,
   type RaftAttributes,
   sortMembers,
+  withoutKey,
 } from './cluster-member.js'
 import { type DowngradeInfo, NO_DOWNGRADE, type Version } from './cluster-version.js'
 import { putDowngrade, putMember, putRemoval, putVersion } from './membership-rows.js'
@@ -342,6 +343,7 @@ export class Membership {
     }
   }
 
+  /** Also deletes the member's key: see `readMember` for how the v2 tree shows that. */
   #setRaftAttributes(
     id: MemberId,
     attributes: Partial<RaftAttributes>,
@@ -349,7 +351,7 @@ export class Membership {
   ): void {
     const known = this.#members.get(id)
     invariant(known !== undefined, 'only a known member is changed')
-    const member = { ...known, ...attributes }
+    const member = { ...withoutKey(known), ...attributes }
     this.#members.set(id, member)
     if (sinks.tree !== undefined) saveRaftAttributes(sinks.tree, id, member)
     if (sinks.rows !== undefined) putMember(sinks.rows, member)
@@ -365,8 +367,8 @@ export class Membership {
   ): 'updated' | 'removed' | 'unknown' {
     const known = this.#members.get(id)
     if (known === undefined) return this.#removed.has(id) ? 'removed' : 'unknown'
-    const { name, clientUrls } = attributes
-    const member = { ...known, name, clientUrls }
+    const { name, clientUrls, key } = attributes
+    const member = { ...withoutKey(known), name, clientUrls, ...(key && { key }) }
     this.#members.set(id, member)
     if (sinks.tree !== undefined) saveAttributes(sinks.tree, id, member)
     if (sinks.rows !== undefined) {

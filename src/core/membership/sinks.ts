@@ -17,6 +17,7 @@ export interface MembershipRowSource {
 export interface TreeNodeView {
   readonly key: string
   readonly value?: string | undefined
+  readonly modifiedIndex?: number | undefined
   readonly nodes?: readonly TreeNodeView[] | undefined
 }
 

@@ -25,6 +25,8 @@ export interface Publication {
   >
   readonly name: string
   readonly clientUrls: readonly string[]
+  /** The fingerprint of the key to publish, if any. Called once the member has caught up. */
+  readonly key?: () => string | undefined
   readonly log: Log
   /** Whether the server is shutting down. */
   readonly isEnding: () => boolean
@@ -68,6 +70,12 @@ export async function publishMember(publication: Publication): Promise<void> {
   if (form === 'v2') void publishAgain(publication)
 }
 
+/** Publishes the attributes once more, with this key. Resolves to whether that succeeded. */
+export async function publishKey(publication: Publication, key: string): Promise<boolean> {
+  const { failure } = await propose({ ...publication, key: () => key })
+  return failure === undefined
+}
+
 type Form = 'v2' | 'v3'
 
 /** In a new single-member cluster, no other version has to read the entry. */
@@ -93,14 +101,15 @@ async function propose(
     await sleep(VERSION_CHECK_MS)
   }
   const form = formFor(member)
+  const key = publication.key?.() ?? ''
+  const memberAttributes = { name, clientUrls, key }
   const outcome = await new Promise<ProposalOutcome>((done) => {
     if (form === 'v3') {
-      const memberAttributes = { name, clientUrls: [...clientUrls] }
       const request = { memberID: member.id, memberAttributes }
       member.propose('clusterMemberAttrSet', ClusterMemberAttrSetRequest.encode(request), done)
       return
     }
-    member.publish(encodeAttributes({ name, clientUrls }), memberAttributesPath(member.id), done)
+    member.publish(encodeAttributes(memberAttributes), memberAttributesPath(member.id), done)
   })
   return { form, failure: outcome.kind === 'failed' ? outcome.code : undefined }
 }

@@ -454,7 +454,7 @@ describe('a restart', () => {
     ).toMatchObject({ event: { node: { value: '3.7.0' } } })
     const downgrade = DowngradeInfoSetRequest.encode({ enabled: true, ver: '3.6.0' })
     parts.machine.replay(opened('downgradeInfoSet', downgrade))
-    const attributes = { memberID: SELF, memberAttributes: { name: 'n1', clientUrls: [] } }
+    const attributes = { memberID: SELF, memberAttributes: { name: 'n1', clientUrls: [], key: '' } }
     const set = ClusterMemberAttrSetRequest.encode(attributes)
     parts.machine.replay(opened('clusterMemberAttrSet', set))
     parts.machine.replay(opened('put', PutRequest.encode({ key: bytes('a') })))
