@@ -78,7 +78,7 @@ const INTEGRATION = [
   'test/proxy/{grpc,tcp,v2}/!(*-settings|endpoint-director).test.ts',
   'test/proxy/grpc/upstream/{large-responses,upstream}.test.ts',
   'test/server/!(slow-call-log).test.ts',
-  'test/server/{auth,datadir,listeners,tls}/*.test.ts',
+  'test/server/{auth,datadir,listeners,member-keys,tls}/*.test.ts',
   'test/server/bootstrap/!(bootstrap-guard|forced-learner|foreign-directory|initial-peers|publish-member).test.ts',
   'test/server/client-port/!(tenant-metrics-access|thread-setup).test.ts',
   'test/server/maintenance/nospace-disarmer.test.ts',

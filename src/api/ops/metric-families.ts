@@ -433,6 +433,10 @@ export const FAMILIES = {
     'Time of the last cluster history mismatch with a peer, in Unix seconds.',
     ['Remote'],
   ),
+  etcd_network_member_without_key: gauge(
+    '1 for each member that neither a member key nor mTLS protects while authentication is enabled.',
+    ['Member'],
+  ),
   etcd_network_known_peers: gauge('The current number of known peers.', ['Local', 'Remote']),
   etcd_network_disconnected_peers_total: counter('The total number of disconnected peers.', [
     'Local',

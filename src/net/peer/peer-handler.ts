@@ -127,6 +127,19 @@ export class PeerHandler {
     return false
   }
 
+  /** Responds with 412 and returns false if the caller may not act as this member. */
+  #isAdmitted(
+    from: MemberId | undefined,
+    { socket }: IncomingMessage,
+    response: ServerResponse,
+  ): boolean {
+    const { gate } = this.#context
+    if (gate === undefined || gate.admits(from, socket)) return true
+    // Status 403 would tell the caller that it was removed.
+    sendPeerText(response, 412, gate.reject(from, socket))
+    return false
+  }
+
   /** Remembers how to reach a sender that we may not know as a member yet. */
   #rememberSender(id: MemberId, request: IncomingMessage): void {
     const urls = (header(request, 'x-peerurls') ?? '')
@@ -166,6 +179,7 @@ export class PeerHandler {
       sendPeerText(response, 410, 'removed member')
       return
     }
+    if (!this.#isAdmitted(from, request, response)) return
     if (!this.#target.hasPeer(from)) {
       this.#rememberSender(from, request)
       const cluster = { 'cluster-id': clusterIdText }
@@ -204,14 +218,15 @@ export class PeerHandler {
       return
     }
     response.setHeader('X-Etcd-Cluster-ID', this.#context.clusterIdText)
-    if (!this.#isCompatible(request, response)) {
+    const parsed = parseHexId(header(request, 'x-server-from') ?? '')
+    const from = parsed === undefined ? undefined : memberId(parsed)
+    if (!this.#isCompatible(request, response) || !this.#isAdmitted(from, request, response)) {
       request.resume()
       return
     }
-    const from = parseHexId(header(request, 'x-server-from') ?? '')
     if (from !== undefined) {
-      this.#rememberSender(memberId(from), request)
-      this.#target.onPost(memberId(from), request)
+      this.#rememberSender(from, request)
+      this.#target.onPost(from, request)
     }
     const handled =
       path === '/raft/snapshot'

@@ -207,6 +207,15 @@ export class PeerTransport implements PeerNetwork {
     return this.#peers.get(id)?.ignoresBackendRequests === true
   }
 
+  supportsKeys(id: MemberId): boolean {
+    return this.#peers.get(id)?.supportsKeys === true
+  }
+
+  /** Call this when the keys that peers must prove have changed. */
+  checkKeys(): void {
+    for (const peer of this.#peers.values()) peer.checkKey()
+  }
+
   /** The server version of a member, known while a stream from it is open. */
   versionOf(id: MemberId): string | undefined {
     return this.#peers.get(id)?.version

@@ -5,6 +5,7 @@ import type { SnapshotBody, V2Support } from '../../ports/peer-network.js'
 import type { Message } from '../../wire/raftpb.js'
 import { areDifferentHistories, type HistoryId, UNKNOWN_HISTORY } from './context/history-id.js'
 import type { PeerContext } from './context/peer-context.js'
+import { KEY_SUPPORT_HEADER } from './context/peer-gate.js'
 import { PeerStatus } from './context/peer-status.js'
 import { UrlPicker } from './context/url-picker.js'
 import type { PeerAgent } from './http/dial.js'
@@ -17,6 +18,9 @@ import type { OutgoingStream } from './stream/outgoing-stream.js'
 import type { StreamKind } from './stream/stream-kind.js'
 import { StreamReader } from './stream/stream-reader.js'
 import { StreamWriter } from './stream/stream-writer.js'
+
+/** How long a peer gets to end a stream that needs a key, ms. */
+const STREAM_END_WAIT_MS = 2000
 
 export interface PeerOptions {
   readonly context: PeerContext
@@ -68,6 +72,8 @@ export class Peer {
   #prober: Prober
   /** The history id that the peer sent when it last opened a stream. */
   #history = UNKNOWN_HISTORY
+  #supportsKeys = false
+  #cancelKeyCheck: (() => void) | undefined
 
   constructor(options: PeerOptions) {
     const { context, agent, id, urls } = options
@@ -115,6 +121,11 @@ export class Peer {
 
   get ignoresBackendRequests(): boolean {
     return this.#status.ignoresBackendRequests
+  }
+
+  /** Whether the peer's last request announced that it can register a key. */
+  get supportsKeys(): boolean {
+    return this.#supportsKeys
   }
 
   get version(): string | undefined {
@@ -197,6 +208,7 @@ export class Peer {
   /** The peer has sent a request with these headers. */
   onRequest(headers: IncomingHttpHeaders): void {
     this.#status.hasProvedV2Support = provesV2Support(headers)
+    this.#supportsKeys = KEY_SUPPORT_HEADER in headers
   }
 
   /** Attaches the response to this peer's stream request. Its headers have been sent. */
@@ -219,12 +231,26 @@ export class Peer {
     for (const reader of this.#readers) reader.redial()
   }
 
+  /**
+   * Replaces the streams that were opened before the peer had to prove its key. Each side ends the
+   * streams that it writes, which loses no message. A reader drops its stream only if that fails.
+   */
+  checkKey(): void {
+    this.#writers.append.checkKey()
+    this.#writers.message.checkKey()
+    this.#cancelKeyCheck?.()
+    this.#cancelKeyCheck = this.#context.timers.later(STREAM_END_WAIT_MS, () => {
+      for (const reader of this.#readers) reader.checkKey()
+    })
+  }
+
   /** Closes all connections. Data already queued on streams is still sent. */
   stop(): void {
     const fields = { 'remote-peer-id': idToHex(this.#options.id) }
     this.#context.log.info('stopping remote peer', fields)
     this.#writers.append.stop(true)
     this.#writers.message.stop(true)
+    this.#cancelKeyCheck?.()
     this.#pipeline.stop()
     this.#snapshots.stop()
     for (const reader of this.#readers) reader.stop()

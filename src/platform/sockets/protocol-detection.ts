@@ -10,6 +10,13 @@ export const TLS_HANDSHAKE = 0x16
 export const FIRST_BYTES_TIMEOUT_MS = 60_000
 export const HANDSHAKE_TIMEOUT_MS = 10_000
 
+const RECORD_HEADER_BYTES = 5
+
+/** Whether `head` is not TLS, or has the whole first record, which is at most 64 KiB. */
+export const hasFirstRecord = (head: Buffer): boolean =>
+  head[0] !== TLS_HANDSHAKE ||
+  (head.length >= RECORD_HEADER_BYTES && head.length >= RECORD_HEADER_BYTES + head.readUInt16BE(3))
+
 /** The handler for each protocol. A connection whose protocol has no handler is closed. */
 export interface ConnectionTargets {
   readonly http2?: (socket: Socket, head: Uint8Array) => void

@@ -1,6 +1,7 @@
 import type { Socket } from 'node:net'
-import type { TLSSocket } from 'node:tls'
+import type { Server, TLSSocket } from 'node:tls'
 import { invariant } from '../../base/invariant.js'
+import { KEY_PROTOCOL, type MemberKey } from '../../platform/member-key/member-key.js'
 import { AcceptedSockets } from '../../platform/sockets/accepted-sockets.js'
 import { HandshakeQueue } from '../../platform/sockets/handshake-queue.js'
 import {
@@ -9,6 +10,7 @@ import {
   FirstBytes,
   type FirstBytesTimeouts,
   HANDSHAKE_TIMEOUT_MS,
+  hasFirstRecord,
   TLS_HANDSHAKE,
 } from '../../platform/sockets/protocol-detection.js'
 import { NO_TLS } from '../../platform/tls/handshake-error.js'
@@ -42,6 +44,14 @@ export interface SecureService {
 export interface Services {
   readonly plain?: ConnectionTargets | undefined
   readonly secure?: SecureService | undefined
+  readonly keyed?: KeyedService | undefined
+}
+
+/** What is served to members that prove a key, on plaintext and TLS addresses alike. */
+export interface KeyedService {
+  /** The local key; without one, such a connection is closed. */
+  readonly key: () => MemberKey | undefined
+  readonly targets: ConnectionTargets
 }
 
 export interface Probes extends Pick<ProbeService, 'respond' | 'isPlainAllowed'> {
@@ -107,7 +117,7 @@ export class Listener {
   }
 
   /** Starts serving the waiting connections and all new ones. Call it once. */
-  serve({ plain, secure }: Services): void {
+  serve({ plain, secure, keyed }: Services): void {
     invariant(this.#handle === undefined, 'a listener starts serving once')
     const reject = (socket: Socket, reason: string): void => {
       const { remoteAddress: address = '', remotePort: port = 0 } = socket
@@ -145,6 +155,9 @@ export class Listener {
         this.#firstBytes.readHead(socket, isAny, (head) => begin(socket, head), reject)
       }
     }
+    // With mTLS, a key must not replace the certificate.
+    if (keyed !== undefined && secure?.identity.asksForClientCertificate !== true)
+      this.#handle = this.#withKeyedService(keyed, this.#handle, secure && reject)
     const handle = this.#handle
     this.#early.release((socket, isDecrypted) =>
       isDecrypted ? this.#firstBytes.sniff(socket, secure?.targets ?? {}) : handle(socket),
@@ -169,6 +182,36 @@ export class Listener {
   /** Destroys all open connections. */
   destroyConnections(): void {
     this.#open.destroyAll()
+  }
+
+  /** Takes the connections whose ClientHello names `KEY_PROTOCOL`, and passes on all others. */
+  #withKeyedService(
+    { key, targets }: KeyedService,
+    handleOther: (socket: Socket) => void,
+    onNothing: ((socket: Socket, reason: string) => void) | undefined,
+  ): (socket: Socket) => void {
+    const queues = new WeakMap<MemberKey, HandshakeQueue>()
+    const serverOf = (own: MemberKey): Server =>
+      own.createServer((socket) => {
+        this.#open.add(socket)
+        this.#firstBytes.sniff(socket, targets)
+      })
+    const begin = (socket: Socket, head: Buffer): void => {
+      if (head[0] !== TLS_HANDSHAKE || !head.includes(KEY_PROTOCOL)) {
+        socket.unshift(head)
+        handleOther(socket)
+        return
+      }
+      const own = key()
+      if (own === undefined) socket.destroy()
+      else {
+        const queue = queues.get(own) ?? new HandshakeQueue(serverOf(own))
+        queues.set(own, queue)
+        queue.add(socket, head)
+      }
+    }
+    return (socket) =>
+      this.#firstBytes.readHead(socket, hasFirstRecord, (head) => begin(socket, head), onNothing)
   }
 
   #handshakes(

@@ -60,11 +60,12 @@ export class UrlListeners {
   }
 
   /** Serves plaintext, TLS or both on each address, according to its URLs. */
-  serve({ plain, secure }: Services): void {
+  serve({ plain, secure, keyed }: Services): void {
     for (const { listener, schemes } of this.#bindings.values()) {
       listener.serve({
         plain: schemes.has('plain') ? plain : undefined,
         secure: schemes.has('secure') ? secure : undefined,
+        keyed,
       })
     }
   }

@@ -47,6 +47,8 @@ import { databaseStage } from '../datadir/receive-etcd-snapshot.js'
 import type { Closers } from '../lifecycle/closers.js'
 import type { ServerTimers } from '../lifecycle/server-timers.js'
 import type { StartupAbort } from '../lifecycle/startup-abort.js'
+import type { KeyGate } from '../member-keys/key-gate.js'
+import { RecordFetcher } from '../member-keys/record-fetcher.js'
 import type { CacheSizes } from '../memory/memory-limit.js'
 import type { AppendTraffic } from '../metrics/append-traffic.js'
 import { exportHistoryMismatches } from '../metrics/history-id-metrics.js'
@@ -76,6 +78,7 @@ export interface StartupContext {
   readonly timers: ServerTimers
   readonly closers: Closers
   readonly identities: Identities
+  readonly keyGate: KeyGate
   readonly snapshots: SnapshotFiles
   readonly copyProtection: CopyProtection
   readonly space: DiskSpace
@@ -124,6 +127,12 @@ export function callOptions(
     connectTls: peer === undefined ? connectTls : connectWhileTrusted(peer),
   }
 }
+
+/** The options for the calls of a member that has its id, and therefore checks keys. */
+const memberCallOptions = (context: StartupContext, start: StartPoint) => ({
+  ...callOptions(context, start.peerServerName),
+  pinOf: context.keyGate.pinOf,
+})
 
 /** Closes a WAL, unless the member that owns it already has. */
 export const closeWal = (wal: Wal): Promise<void> =>
@@ -247,17 +256,22 @@ export function createTransport(
   start: StartPoint,
   parts: Readonly<{ events: PeerEvents; history: LocalHistoryId }>,
 ): PeerTransport {
-  const { clock, closers, config, log, metrics } = context
+  const { clock, closers, config, keyGate, log, metrics } = context
+  const calls = memberCallOptions(context, start)
+  const fetcher = new RecordFetcher(keyGate, calls, clock)
+  closers.add('requests for member keys', () => fetcher.stop())
+  keyGate.begin(start, () => fetcher.maybeFetch())
   const transport = new PeerTransport({
     id: start.id,
     clusterId: start.clusterId,
     ownUrls: () => urlTexts(config.initialAdvertisePeerUrls),
     ...parts,
+    gate: keyGate,
     log,
     clock,
     timings: { streamIdleMs: config.raftReadTimeoutMs, streamStuckMs: config.raftWriteTimeoutMs },
     observer: peerObserver(metrics, idToHex(start.id), context.traffic),
-    ...callOptions(context, start.peerServerName),
+    ...calls,
   })
   closers.add('connections to other members', () => transport.stop())
   return transport
@@ -271,7 +285,7 @@ export async function openMember(
   hooks: MemberHooks,
 ): Promise<{ member: Member; transport: PeerTransport; calls: CallOptions }> {
   const { config, log, metrics, clock, entropy, timers, closers } = context
-  const calls = callOptions(context, start.peerServerName)
+  const calls = memberCallOptions(context, start)
   closers.add('timers', () => timers.close())
   const passwords = new PasswordThreads({ cost: config.bcryptCost })
   closers.add('password threads', () => passwords.close())
@@ -323,5 +337,6 @@ export async function openMember(
     engine,
   )
   history.onRestored(member.currentRevision)
+  context.keyGate.record.follow(member)
   return { member, transport: network, calls }
 }

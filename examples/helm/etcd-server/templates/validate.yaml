@@ -19,7 +19,7 @@
 {{- end }}
 {{- /* Policies add up, so one that only closed the peer port would open the client port that another policy has closed. */}}
 {{- if and .Values.auth.secretName (not $tls.enabled) (not .Values.networkPolicy.enabled) }}
-{{- fail "Without TLS, any pod could bypass authentication on the peer port. Set networkPolicy.enabled=true, and list the clients of other namespaces in networkPolicy.clients. For a new release, you can set tls.enabled=true instead." }}
+{{- fail "Without TLS, any pod could take the place of a member that is joining. Set networkPolicy.enabled=true, and list the clients of other namespaces in networkPolicy.clients. For a new release, you can set tls.enabled=true instead." }}
 {{- end }}
 {{- if and (eq .Values.autoCompaction.mode "revision") (regexMatch "[hms]" (toString .Values.autoCompaction.retention)) }}
 {{- fail "With autoCompaction.mode=revision, autoCompaction.retention must be a number of revisions." }}

@@ -1,8 +1,15 @@
 /** Handlers for the commands that work on the data directory of a stopped member. */
+
 import { statSync } from 'node:fs'
 import { isError } from '../../../base/any-realm.js'
+import { idToHex } from '../../../base/ids.js'
 import { CommandFailure, EXIT } from '../../../cli/command-failure.js'
 import type { ParsedArgs } from '../../../cli/parse-args.js'
+import {
+  deleteKeyCommand,
+  readRecordFile,
+  recordPath,
+} from '../../../server/member-keys/record-file.js'
 import { ETCD_VERSIONS } from '../backend/etcd-versions.js'
 import {
   assertExists,
@@ -90,6 +97,14 @@ export async function exportTo(
         databaseBytes: statSync(databasePath(to)).size,
       }),
   )
+  const members = readRecordFile(recordPath(dataDir))?.members ?? []
+  const keyed = members.find(({ id, key }) => idToHex(id) === done.memberId && key !== undefined)
+  if (keyed !== undefined) {
+    terminal.out(
+      '\nThe other members expect a member key, which etcd lacks. If they are running, run as ' +
+        `root:\n  ${deleteKeyCommand(keyed)}\n`,
+    )
+  }
   if (done.uncommittedCount === 0) return
   const written = [to, values.text('to-wal-dir')].filter((path) => path !== '').join(' and ')
   terminal.err(

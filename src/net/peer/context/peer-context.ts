@@ -9,6 +9,7 @@ import type { FlushQueue } from '../../http2/framing/flush-queue.js'
 import type { DialOptions } from '../http/dial.js'
 import type { PeerTimers } from '../http/peer-timers.js'
 import type { LocalHistory } from './history-id.js'
+import type { PeerGate } from './peer-gate.js'
 import type { PeerSizes, PeerTimings } from './peer-limits.js'
 import type { SharedInterval } from './shared-interval.js'
 
@@ -48,6 +49,9 @@ export interface PeerTransportOptions {
   readonly events: PeerEvents
   /** Without it, peers are checked by their cluster id alone. */
   readonly history?: LocalHistory
+  /** Without it, every peer is believed. */
+  readonly gate?: PeerGate
+  readonly pinOf?: DialOptions['pinOf']
   readonly log: Log
   readonly clock: Clock
   /** Timeout for establishing a TCP connection: 1 s + the election timeout. */

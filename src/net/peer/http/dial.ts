@@ -12,6 +12,13 @@ import { lookupAllFamilies } from './host-lookup.js'
 import { NODE_TIMERS, type PeerTimers } from './peer-timers.js'
 import { serverNameOption } from './server-name.js'
 
+/** The keys that a peer must prove in a TLS handshake, whatever the scheme of its URL. */
+export interface Pin {
+  /** Equal for pins that accept the same keys. */
+  readonly name: string
+  connect(target: ConnectionOptions): TLSSocket
+}
+
 export interface DialOptions {
   readonly dialTimeoutMs: number
   /** Source IP address of outgoing connections. Default: chosen by the OS. */
@@ -23,11 +30,14 @@ export interface DialOptions {
   readonly connectTls?: ((options: ConnectionOptions) => TLSSocket) | undefined
   /** Makes a plaintext connection. Default: Node's own `net.connect`. */
   readonly connectPlain?: (target: DialTarget) => Socket
+  /** The pin for a URL, if its member must prove a key. */
+  readonly pinOf?: ((url: DialUrl) => Pin | undefined) | undefined
   /** Default: NODE_TIMERS. */
   readonly timers?: PeerTimers
 }
 
-const isTls = (url: DialUrl): boolean => url.protocol === 'https:' || url.protocol === 'unixs:'
+export const isTlsUrl = (url: DialUrl): boolean =>
+  url.protocol === 'https:' || url.protocol === 'unixs:'
 const isUnix = (url: DialUrl): boolean => url.protocol === 'unix:' || url.protocol === 'unixs:'
 
 /** A Unix socket or a TCP address. */
@@ -38,7 +48,7 @@ type DialTarget =
 /** The address to connect to. `unix://host:port` names a socket file `host:port`, as in etcd. */
 function targetOf(url: DialUrl, { localAddress, lookup }: DialOptions): DialTarget {
   if (isUnix(url)) return { path: url.host + url.pathname.replace(/\/$/, '') }
-  const port = url.port === '' ? (isTls(url) ? 443 : 80) : Number(url.port)
+  const port = url.port === '' ? (isTlsUrl(url) ? 443 : 80) : Number(url.port)
   const target = {
     host: url.hostname.replace(/^\[|\]$/g, ''),
     port,
@@ -55,7 +65,9 @@ export function dial(url: DialUrl, options: DialOptions): Socket {
   if (url.problem !== undefined) throw new Error(url.problem)
   const target = targetOf(url, options)
   const { connectPlain = connect, timers = NODE_TIMERS } = options
-  const socket = isTls(url) ? dialTls(url, target, options) : connectPlain(target)
+  const pin = options.pinOf?.(url)
+  const isTls = pin !== undefined || isTlsUrl(url)
+  const socket = isTls ? dialTls(url, target, options, pin) : connectPlain(target)
   // A request listens for errors only until it has its response, but a reset may come later.
   socket.on('error', () => undefined)
   socket.setNoDelay(true)
@@ -63,17 +75,18 @@ export function dial(url: DialUrl, options: DialOptions): Socket {
   const settle = timers.later(options.dialTimeoutMs, () =>
     socket.destroy(new Error(`dial tcp ${url.host}: i/o timeout`)),
   )
-  socket.once(isTls(url) ? 'secureConnect' : 'connect', settle)
+  socket.once(isTls ? 'secureConnect' : 'connect', settle)
   socket.once('close', settle)
   return socket
 }
 
-function dialTls(url: DialUrl, target: DialTarget, options: DialOptions): Socket {
+function dialTls(url: DialUrl, target: DialTarget, options: DialOptions, pin?: Pin): Socket {
   const name = url.hostname.replace(/^\[|\]$/g, '')
+  const named = { ...target, ...(isUnix(url) ? {} : serverNameOption(name)) }
+  if (pin !== undefined) return pin.connect(named)
   return (options.connectTls ?? connectTls)({
-    ...target,
+    ...named,
     ALPNProtocols: ['http/1.1'],
-    ...(isUnix(url) ? {} : serverNameOption(name)),
     // Spread last, because these options may override the server name.
     ...options.tlsClientOptions?.(),
   })
@@ -107,6 +120,8 @@ export function networkErrorText(error: Error): string {
 interface PeerRequestArgs extends ClientRequestArgs {
   /** The URL that the agent dials for this request. */
   readonly peerUrl?: DialUrl
+  /** The name of its pin, if any. */
+  readonly pinName?: string | undefined
 }
 
 /** Keep-alive connection pool for pipelined messages, probes and lease requests. */
@@ -116,6 +131,11 @@ export class PeerAgent extends Agent {
   constructor(options: DialOptions, idle: Pick<AgentOptions, 'maxFreeSockets' | 'timeout'> = {}) {
     super({ keepAlive: true, maxFreeSockets: 8, ...idle })
     this.#options = options
+  }
+
+  /** The options with which a request to this URL gets a connection of this agent. */
+  optionsFor(url: DialUrl): PeerRequestArgs {
+    return { agent: this, peerUrl: url, pinName: this.#options.pinOf?.(url)?.name }
   }
 
   /**
@@ -143,7 +163,8 @@ export class PeerAgent extends Agent {
     return isKept
   }
 
+  /** A connection is reused only while its peer must prove the same keys. */
   override getName(args?: PeerRequestArgs): string {
-    return args?.peerUrl?.href ?? ''
+    return `${args?.peerUrl?.href ?? ''} ${args?.pinName ?? ''}`
   }
 }

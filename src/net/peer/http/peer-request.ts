@@ -1,9 +1,9 @@
 /** Non-streaming HTTP requests to peers: pipelined messages, probes and calls to other members. */
 
-import { type Agent, type ClientRequest, request } from 'node:http'
+import { type ClientRequest, request } from 'node:http'
 import { type BufferedResponse, sendBuffered } from '../../http1/buffered-request.js'
 import { isReadMethod, isResetOfReusedSocket } from '../../http1/resend.js'
-import { type DialOptions, dial, networkErrorText } from './dial.js'
+import { type DialOptions, dial, networkErrorText, type PeerAgent } from './dial.js'
 import type { DialUrl } from './dial-url.js'
 import { NODE_TIMERS, type PeerTimers } from './peer-timers.js'
 
@@ -14,14 +14,12 @@ export function openPeerRequest(
     method: 'GET' | 'POST'
     path: string
     headers: Readonly<Record<string, string | number>>
-    agent: Agent | DialOptions
+    agent: PeerAgent | DialOptions
   }>,
 ): ClientRequest {
   const { method, path, headers, agent } = init
   const connection =
-    'dialTimeoutMs' in agent
-      ? { createConnection: () => dial(url, agent) }
-      : { agent, peerUrl: url }
+    'dialTimeoutMs' in agent ? { createConnection: () => dial(url, agent) } : agent.optionsFor(url)
   return request({ method, path, headers: { Host: url.host, ...headers }, ...connection })
 }
 
@@ -31,7 +29,7 @@ interface PeerCall {
   readonly path: string
   readonly headers?: Readonly<Record<string, string>>
   readonly body?: Uint8Array | undefined
-  readonly agent: Agent | DialOptions
+  readonly agent: PeerAgent | DialOptions
   /** Timeout for the whole call, up to the end of the response. */
   readonly timeoutMs: number
   readonly responseBytesMax: number

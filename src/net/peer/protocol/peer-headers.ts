@@ -1,6 +1,7 @@
 import { MIN_CLUSTER_VERSION, PROGRAM, SERVER_VERSION } from '../../../base/version.js'
 import { formatHistoryId, HISTORY_HEADER } from '../context/history-id.js'
 import type { PeerContext } from '../context/peer-context.js'
+import { KEY_SUPPORT_HEADER } from '../context/peer-gate.js'
 
 /** Identifies the responding member. Others use it to check whether a data directory is in use. */
 export const MEMBER_ID_HEADER = 'x-etcd-member-id'
@@ -15,6 +16,7 @@ export function peerHeaders(context: PeerContext): Record<string, string> {
     'X-Etcd-Cluster-ID': context.clusterIdText,
     'X-PeerURLs': context.ownUrls().join(','),
     ...(context.history && { [HISTORY_HEADER]: formatHistoryId(context.history.id) }),
+    ...(context.gate && { [KEY_SUPPORT_HEADER]: 'supported' }),
   }
 }
 

@@ -8,6 +8,7 @@ import type { LogFields } from '../../../ports/log.js'
 import type { Message } from '../../../wire/raftpb.js'
 import { HISTORY_MISMATCH } from '../context/history-id.js'
 import type { PeerContext } from '../context/peer-context.js'
+import { KEY_REQUIRED } from '../context/peer-gate.js'
 import { ERROR_BODY_BYTES_MAX, IDLE_CHECKS } from '../context/peer-limits.js'
 import type { PeerStatus } from '../context/peer-status.js'
 import type { UrlPicker } from '../context/url-picker.js'
@@ -16,7 +17,7 @@ import type { FrameDecoder, FrameSink } from '../frames/frame-decoder.js'
 import { MessageFrameDecoder } from '../frames/message-frames.js'
 import { networkErrorText } from '../http/dial.js'
 import type { DialUrl } from '../http/dial-url.js'
-import { openPeerRequest } from '../http/peer-request.js'
+import { callPeer, openPeerRequest } from '../http/peer-request.js'
 import {
   CLUSTER_ID_MISMATCH,
   INCOMPATIBLE_VERSION,
@@ -43,6 +44,7 @@ export class StreamReader {
   readonly #options: StreamReaderOptions
   #attempt: StreamAttempt | undefined
   #cancelRedial: (() => void) | undefined
+  #announcement: { abort(): void } | undefined
   #lastDialMs = Number.NEGATIVE_INFINITY
   #isStopped = false
 
@@ -64,11 +66,17 @@ export class StreamReader {
     this.#onAttemptEnded()
   }
 
+  /** Dials again if the peer must prove a key that it has not proved on this stream. */
+  checkKey(): void {
+    if (this.#attempt?.isPinOutdated === true) this.redial()
+  }
+
   stop(): void {
     if (this.#isStopped) return
     this.#isStopped = true
     this.#cancelRedial?.()
     this.#attempt?.abort()
+    this.#announcement?.abort()
     this.#options.context.log.info('stopped stream reader with remote peer', this.#fields())
   }
 
@@ -79,9 +87,35 @@ export class StreamReader {
     this.#attempt = new StreamAttempt(this.#options, () => this.#onAttemptEnded())
   }
 
+  /**
+   * Names the cluster to a process that may lack the peer's key, in a request without data. A
+   * process without data must learn that a cluster expects it, or it could bootstrap a second one.
+   */
+  #announce(url: DialUrl): void {
+    const { context, kind } = this.#options
+    if (kind !== 'message' || this.#announcement !== undefined) return
+    const call = callPeer({
+      url,
+      method: 'GET',
+      path: '/raft/probing',
+      headers: peerHeaders(context),
+      agent: { ...context, pinOf: undefined },
+      timers: context.timers,
+      timeoutMs: context.dialTimeoutMs,
+      responseBytesMax: ERROR_BODY_BYTES_MAX,
+    })
+    this.#announcement = call
+    const onSettled = (): void => {
+      this.#announcement = undefined
+    }
+    call.then(onSettled, onSettled)
+  }
+
   #onAttemptEnded(): void {
+    const unprovedUrl = this.#attempt?.unprovedUrl
     this.#attempt = undefined
     if (this.#isStopped) return
+    if (unprovedUrl !== undefined) this.#announce(unprovedUrl)
     const { clock, timers, timings } = this.#options.context
     const sinceDial = clock.monotonicMs() - this.#lastDialMs
     const delayMs = Math.max(0, timings.dialRetryMs - sinceDial)
@@ -105,6 +139,9 @@ class StreamAttempt implements FrameSink {
   #request: ClientRequest | undefined
   #decoder: FrameDecoder | undefined
   #rejection: { readonly status: number; readonly clusterId: string; body: string } | undefined
+  /** The name of the pin with which the peer was dialed, if any. */
+  #pinName: string | undefined
+  #hasResponse = false
   #hasEnded = false
   #isRefused = false
   #receivedBytes = 0
@@ -127,6 +164,17 @@ class StreamAttempt implements FrameSink {
     return this.#decoder !== undefined && !this.#hasEnded
   }
 
+  get isPinOutdated(): boolean {
+    const pin = this.#options.context.pinOf?.(this.#url)
+    return pin !== undefined && pin.name !== this.#pinName
+  }
+
+  /** The URL, if a key was required there, and a process may have failed to prove it. */
+  get unprovedUrl(): DialUrl | undefined {
+    const isUnproved = this.#pinName !== undefined && !this.#hasResponse && !this.#isRefused
+    return isUnproved ? this.#url : undefined
+  }
+
   abort(): void {
     this.#hasEnded = true
     this.#stopIdleChecks?.()
@@ -145,6 +193,7 @@ class StreamAttempt implements FrameSink {
       address: `${this.#url.protocol}//${this.#url.host}${path}`,
     })
     const headers = { ...peerHeaders(context), 'X-Raft-To': idToHex(peerId) }
+    this.#pinName = context.pinOf?.(this.#url)?.name
     let request: ClientRequest
     try {
       request = openPeerRequest(this.#url, { method: 'GET', path, headers, agent: context })
@@ -197,6 +246,7 @@ class StreamAttempt implements FrameSink {
   #onResponse(response: IncomingMessage): void {
     if (this.#hasEnded) return
     this.#idleCheckCount = 0
+    this.#hasResponse = true
     response.on('data', this.#onData)
     const status = response.statusCode ?? 0
     const fields = Object.entries(response.headers)
@@ -274,6 +324,10 @@ class StreamAttempt implements FrameSink {
     if (body === HISTORY_MISMATCH) {
       context.history?.reportMismatch(peer)
       return body
+    }
+    if (body.startsWith(KEY_REQUIRED)) {
+      context.gate?.reportRejection(peerId, body)
+      return KEY_REQUIRED
     }
     if (body === CLUSTER_ID_MISMATCH) {
       context.log.warn('request sent was ignored by remote peer due to cluster ID mismatch', {

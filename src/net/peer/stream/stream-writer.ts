@@ -1,4 +1,5 @@
 import type { ServerResponse } from 'node:http'
+import type { Socket } from 'node:net'
 import { idToHex, type MemberId } from '../../../base/ids.js'
 import type { LogFields } from '../../../ports/log.js'
 import type { PeerContext } from '../context/peer-context.js'
@@ -31,6 +32,8 @@ export class StreamWriter {
   readonly #options: StreamWriterOptions
   /** The attached stream, if any. Only this class assigns it. */
   stream: OutgoingStream | undefined
+  /** The connection of the last stream. */
+  #socket: Socket | undefined
   /** Closes the stream that is on trial, if any. */
   #abortTrial: (() => void) | undefined
 
@@ -50,6 +53,7 @@ export class StreamWriter {
       this.#closeStream(false)
       context.log.warn('closed TCP streaming connection with remote peer', this.#fields())
     }
+    this.#socket = response.req.socket
     const encoder = kind === 'append' ? new AppendFrameEncoder() : new MessageFrameEncoder()
     context.log.info('set message encoder', {
       from: context.idText,
@@ -100,6 +104,14 @@ export class StreamWriter {
     const { stream } = this
     this.stream = undefined
     stream?.close(false)
+  }
+
+  /** Ends the stream, after its queued data, if the peer would not be admitted to it again. */
+  checkKey(): void {
+    const { context, peerId } = this.#options
+    if (this.#socket === undefined || context.gate?.admits(peerId, this.#socket) !== false) return
+    this.#abortTrial?.()
+    this.#closeStream(true)
   }
 
   /** With `isGraceful`, queued data is still sent. */
