@@ -20,10 +20,11 @@ import {
   withDeadline,
 } from './deadline.js'
 import { isLocalCall } from './local-calls.js'
+import { type Credentials, createLogin, credentialsOf, type User } from './login.js'
 import { METHODS } from './methods.js'
 import { isTransient, recoveryOf } from './recovery.js'
 import { ATTEMPTS_MAX, backoffBefore, isIdempotent, isSafeToRetry } from './retry-policy.js'
-import { Tokens, type User, v2Token } from './tokens.js'
+import { Tokens, v2Token } from './tokens.js'
 
 const TOKEN_CHECK_TIMEOUT_MS = 5000
 
@@ -64,10 +65,10 @@ export class Calls {
     this.#options = options
     const { user, channel, loginTimeoutMs: timeoutMs } = options
     const login = { isIdempotent: true, ...(timeoutMs === undefined ? {} : { timeoutMs }) }
+    const authenticate = async (credentials: Credentials): Promise<string> =>
+      (await channel.unary(METHODS.authenticate, credentials, login)).token
     if (user !== undefined)
-      this.#tokens = new Tokens(
-        async () => (await channel.unary(METHODS.authenticate, user, login)).token,
-      )
+      this.#tokens = new Tokens(createLogin(user, authenticate, options.closing))
   }
 
   /** Aborted when the client closes. */
@@ -130,7 +131,7 @@ export class Calls {
         const error = ClientError.from(thrown)
         if (error.isUnsent) sent.attempts = sentBefore
         if (error.code === 'V2_ROOT_NEEDED' && user && options.metadata?.token === undefined) {
-          const metadata = { ...options.metadata, token: v2Token(user) }
+          const metadata = { ...options.metadata, token: v2Token(await credentialsOf(user)) }
           return this.#unary(method, request, { ...options, metadata }, sent)
         }
         this.#report(method.path, attempt, error, signal)

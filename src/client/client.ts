@@ -7,6 +7,7 @@ import type { LeaseKeepAliveResponse, WatchCreateRequest } from '../wire/rpc.js'
 import { type CallOptions, Calls } from './calls.js'
 import { KeepAlive, type KeepAliveOptions } from './lease/keep-alive.js'
 import { Renewals, renewOnce } from './lease/renewals.js'
+import type { PasswordSource } from './login.js'
 import { SharedByMetadata } from './shared-by-metadata.js'
 import { type Endpoint, endpointsIn, parseEndpoint } from './transport/endpoint.js'
 import { NetworkChannel } from './transport/network-channel.js'
@@ -31,7 +32,8 @@ export interface ClientOptions {
   readonly tls?: ClientTls | undefined
   /** The user name and password. Set both or neither. */
   readonly user?: string | undefined
-  readonly password?: string | undefined
+  /** A function is called for each login, so that the password can be rotated. */
+  readonly password?: string | PasswordSource | undefined
   /** An auth token that was obtained elsewhere, instead of a user name and password. */
   readonly token?: string | undefined
   /**
@@ -104,7 +106,9 @@ export class EtcdClient {
       // As in etcd's client, a user name without a password is ignored, and vice versa.
       user: user === '' || password === '' ? undefined : { name: user, password },
     })
-    this.#renewals = new SharedByMetadata((metadata) => new Renewals(this.#calls, metadata))
+    this.#renewals = new SharedByMetadata(
+      (metadata) => new Renewals(this.#calls, metadata, this.#network),
+    )
     this.#watches = new SharedByMetadata((metadata) => new WatchGroup(this.#calls, metadata))
   }
 

@@ -5,6 +5,7 @@ import { invalid } from './arguments/values.js'
 import { transact } from './concurrency/retried-transaction.js'
 import type { Decoder, Entry } from './entry.js'
 import type { Keys, Text } from './keys.js'
+import { type RegisterOptions, Registration } from './lease/registration.js'
 import { count, type Listing, type ListOptions, list, type ReadOptions, scan } from './reads.js'
 import type { Scope } from './scope.js'
 import { Changes, type WatchKeysOptions } from './watch/changes.js'
@@ -123,6 +124,11 @@ export class JsonClient<Value> {
       },
       { signal, timeoutMs },
     )
+  }
+
+  /** Puts a key with a lease, keeps it alive, and puts it again if it expires or is deleted. */
+  async register(key: Text, value: Value, options: RegisterOptions = {}): Promise<Registration> {
+    return Registration.open(this.#scope, key, this.#encode(value), options)
   }
 
   /** Deletes keys, and returns their number. */

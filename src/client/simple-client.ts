@@ -11,6 +11,7 @@ import { AS_TEXT, type Entry } from './entry.js'
 import { JsonClient } from './json-client.js'
 import type { Keys, Text } from './keys.js'
 import { Lease } from './lease/lease.js'
+import { type RegisterOptions, Registration } from './lease/registration.js'
 import { METHODS } from './methods.js'
 import { Namespace } from './namespace.js'
 import { count, type Listing, type ListOptions, list, type ReadOptions, scan } from './reads.js'
@@ -183,6 +184,14 @@ export class SimpleClient {
     const { client, callOptions } = this.#scope
     const ttl = toInteger(ttlSeconds, 'lease(): the TTL in seconds', 0)
     return Lease.grant(client, ttl, requestOptions('lease()', options, callOptions), callOptions)
+  }
+
+  /**
+   * Puts a key with a lease, keeps it alive, and puts it again if it expires or is deleted. The
+   * options `signal` and `timeoutMs` apply to the first put.
+   */
+  register(key: Text, value: Text, options: RegisterOptions = {}): Promise<Registration> {
+    return Registration.open(this.#scope, key, value, options)
   }
 
   /** Waits until the lock of this name is acquired. */

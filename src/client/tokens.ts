@@ -1,12 +1,8 @@
 import { errors } from '../base/errors.js'
 import { monotonicMs } from '../platform/timers.js'
 import { ClientError } from './client-error.js'
+import type { Credentials } from './login.js'
 import { recoveryOf } from './recovery.js'
-
-export interface User {
-  readonly name: string
-  readonly password: string
-}
 
 /**
  * An unused token expires after a few minutes. A stream cannot be retried, so it gets a fresh one.
@@ -20,7 +16,7 @@ const SIMPLE_TOKEN = /^\w+\.\d+$/
 const DENIALS: readonly string[] = [errors.PERMISSION_DENIED.message, errors.USER_NOT_FOUND.message]
 
 /** The token of a v2 user, for a call that has failed with `V2_ROOT_NEEDED`. */
-export const v2Token = ({ name, password }: User): string =>
+export const v2Token = ({ name, password }: Credentials): string =>
   `Basic ${Buffer.from(`${name}:${password}`).toString('base64')}`
 
 /** A user's auth token. It is fetched on first use, and again when a server rejects it. */

@@ -48,6 +48,7 @@ const DESCRIPTIONS: Readonly<Record<string, string>> = {
     'Wraps a `@grpc/grpc-js` client for the option `transport`, so that calls use its interceptors, HTTP proxies and tracing.',
   PutOptions: 'Options of `SimpleClient.put`.',
   ReadOptions: 'Options of `SimpleClient.get` and `SimpleClient.count`.',
+  RegisterOptions: 'Options of `SimpleClient.register`.',
   'SimpleClient.constructor': 'Creates a client, as `connect` does.',
   'SimpleClient.count': 'Counts keys without transferring them.',
   SimpleClientOptions: 'Options of `connect`.',

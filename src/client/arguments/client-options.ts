@@ -83,9 +83,12 @@ export function toClientOptions(options: ClientOptions): ClientOptions {
   const transport = options.transport ?? undefined
   if (transport === undefined && endpoints.length === 0)
     throw new TypeError(`etcdclient: no available endpoints. Use ${EXAMPLE}.`)
-  const [user, password, token] = CREDENTIALS.map((name) =>
-    toOptionalString(options[name], `connect(): ${name}`),
-  )
+  const user = toOptionalString(options.user, 'connect(): user')
+  const token = toOptionalString(options.token, 'connect(): token')
+  const password =
+    typeof options.password === 'function'
+      ? options.password
+      : toOptionalString(options.password, 'connect(): password')
   if (Boolean(user) !== Boolean(password))
     warnOnce('connect(): the client does not log in unless both user and password are set')
   const numbers = NUMBERS.map((name) => {

@@ -79,6 +79,11 @@ const MISTAKES: readonly Mistake[] = [
   },
   { calls: WAITS, names: /^ttl.*$/, hint: 'Use { ttlSeconds }.' },
   {
+    calls: /^register\b/,
+    names: /^(ttl.*|lease.*)$/,
+    hint: 'A registration has its own lease. Use { ttlSeconds }.',
+  },
+  {
     calls: WAITS,
     names: /^(lease.+|session)$/,
     hint: 'Use { lease: await client.lease(seconds) }.',

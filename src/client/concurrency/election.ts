@@ -40,8 +40,8 @@ export class Leadership {
 
   /**
    * Aborted when the leadership may have been lost without a resignation: its lease may have
-   * expired, or its key was deleted. Reading `aborted` checks the clock, so an expiry is never
-   * reported late.
+   * expired or was revoked, or its key was deleted. Reading `aborted` checks the clock, so an
+   * expiry is never reported late.
    */
   get lost(): AbortSignal {
     return this.#ownership.lost

@@ -2,7 +2,7 @@ import { monotonicMs, sleep } from '../../platform/timers.js'
 import { type RequestOptions, requestOptions } from '../arguments/options.js'
 import type { CoreClient } from '../client.js'
 import { ClientError } from '../client-error.js'
-import { onDeadline } from '../deadline.js'
+import { DEADLINE_PASSED, deadlineOf, onDeadline } from '../deadline.js'
 import { CLIENT_FAILURES } from '../error-codes.js'
 import { textOf } from '../keys.js'
 import { Lease } from '../lease/lease.js'
@@ -31,7 +31,7 @@ export interface AcquireOptions {
   readonly ttlSeconds?: number
   /** A lease to use. Several locks and elections can share one. Default: a new lease. */
   readonly lease?: Lease
-  /** How long to wait, in ms. Default: forever. */
+  /** How long to wait, in ms; 0 tries once. Default: forever. */
   readonly timeoutMs?: number
   /** Cancels the wait. It has no effect once the wait is over. */
   readonly signal?: AbortSignal
@@ -76,6 +76,16 @@ export class LockOwnership {
     options: AcquireOptions,
   ): Promise<LockOwnership | undefined> {
     const { ttlSeconds = TTL_SECONDS, timeoutMs = Number.POSITIVE_INFINITY, signal } = options
+    if (timeoutMs === 0) {
+      const once = { ...options, timeoutMs: Math.max(1, wanted.callTimeoutMs) }
+      const ownership = await LockOwnership.acquire(
+        client,
+        { ...wanted, isNonBlocking: true },
+        once,
+      )
+      if (ownership !== undefined || wanted.isNonBlocking === true) return ownership
+      throw new ClientError(DEADLINE_PASSED)
+    }
     const { callTimeoutMs } = wanted
     const deadline = { untilMs: monotonicMs() + timeoutMs, signal }
     const granting = {
@@ -91,26 +101,27 @@ export class LockOwnership {
     }
     const releases = [
       onDeadline(deadline, endWith),
-      onDeadline({ untilMs: Number.POSITIVE_INFINITY, signal: lease.lost }, () => endWith(EXPIRED)),
+      onDeadline(deadlineOf({ signal: Lease.endOf(lease) }), () => endWith(EXPIRED)),
     ]
     const claim = options.lease && new KeyClaim(client, lease, wanted.name, callTimeoutMs)
     const leaving = { timeoutMs: callTimeoutMs }
     const waiter = new Waiter(client, wanted, lease, claim, ending.signal)
     try {
       const isOurs = await waiter.wait()
-      // The response may have arrived after the lease was lost.
-      if (lease.lost.aborted) throw new ClientError(EXPIRED)
+      // The response may have arrived after the lease was lost or revoked.
+      if (lease.lost.aborted || Lease.endOf(lease).aborted) throw new ClientError(EXPIRED)
       if (isOurs && waiter.waiterKey !== undefined)
         return new LockOwnership(waiter.waiterKey, lease, waiter, callTimeoutMs)
-      await waiter.leave(leaving)
-      return undefined
     } catch (error) {
+      const failure = cause ?? error
       // If this fails too, the key expires with its own lease or is deleted in the background.
       await waiter.leave(leaving).catch(() => undefined)
-      throw cause ?? error
+      throw failure
     } finally {
       for (const release of releases) release()
     }
+    await waiter.leave(leaving)
+    return undefined
   }
 
   /** Aborted when the ownership may have been lost without a release. */

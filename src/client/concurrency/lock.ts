@@ -43,8 +43,9 @@ export class Lock {
   }
 
   /**
-   * Aborted when the lock may have been lost without a release: its lease may have expired, or its
-   * key was deleted. Reading `aborted` checks the clock, so an expiry is never reported late.
+   * Aborted when the lock may have been lost without a release: its lease may have expired or was
+   * revoked, or its key was deleted. Reading `aborted` checks the clock, so an expiry is never
+   * reported late.
    */
   get lost(): AbortSignal {
     return this.#ownership.lost

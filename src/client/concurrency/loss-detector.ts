@@ -15,6 +15,7 @@ const WATCH_DELAY_MS = 50
 const POLL_MS = 1000
 
 const DELETED_TEXT = 'the key was deleted, or its lease has ended'
+const REVOKED_TEXT = 'the lease was revoked'
 const UNWATCHED_TEXT = 'the key cannot be watched'
 
 interface LossDetectorOptions {
@@ -26,7 +27,7 @@ interface LossDetectorOptions {
   readonly onKeyLost: () => void
 }
 
-/** Detects the loss of a lock or a leadership: its lease may have expired, or its key is gone. */
+/** Detects the loss of a lock or a leadership: its lease may have ended, or its key is gone. */
 export class LossDetector {
   readonly #options: LossDetectorOptions
   readonly #lost = new AbortController()
@@ -41,10 +42,10 @@ export class LossDetector {
     // Reading the lease's signal checks the clock, and ends the lease if it may have expired.
     checkOnRead(this.#lost.signal, () => lease.lost.aborted)
     this.#timer = setTimeout(() => this.#watch(), WATCH_DELAY_MS)
-    this.#detach = onDeadline(deadlineOf({ signal: Lease.endOf(lease) }), () => this.stop())
+    this.#detach = onDeadline(deadlineOf({ signal: Lease.endOf(lease) }), () => this.#onLeaseEnd())
   }
 
-  /** Aborted when the ownership may have been lost before `stop` or the lease's `revoke`. */
+  /** Aborted when the ownership may have been lost before `stop`. */
   get lost(): AbortSignal {
     return this.#lost.signal
   }
@@ -58,6 +59,12 @@ export class LossDetector {
     this.#watching?.abort()
     const { lost } = this.#options.lease
     if (lost.aborted) this.#lost.abort(lost.reason)
+  }
+
+  #onLeaseEnd(): void {
+    this.stop()
+    // This has no effect if `stop` has reported an expiry.
+    this.#lost.abort(new Error(REVOKED_TEXT))
   }
 
   #watch(): void {

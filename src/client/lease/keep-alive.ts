@@ -65,6 +65,10 @@ export class KeepAlive implements AsyncIterable<LeaseKeepAliveResponse>, Holder 
     return this.#responseTimeoutMs
   }
 
+  get expiresAtMs(): number {
+    return this.#life.untilMs
+  }
+
   /** Stops the renewals. The lease expires after its TTL. */
   cancel(): void {
     this.#finish()

@@ -54,7 +54,7 @@ export class Lease {
   /**
    * Aborted when the lease has expired, or may have: its TTL has elapsed since the last successful
    * renewal was sent. Reading `aborted` checks the clock, so it is never stale. `revoke` does not
-   * abort it.
+   * abort it, but aborts the `lost` of each lock and leadership that uses the lease.
    */
   get lost(): AbortSignal {
     return this.#life.lost

@@ -9,6 +9,7 @@ import type { Calls } from '../calls.js'
 import { ClientError } from '../client-error.js'
 import { CANCELLED, onDeadline } from '../deadline.js'
 import { METHODS } from '../methods.js'
+import { isTransient } from '../recovery.js'
 import type { StreamMetadata } from '../shared-by-metadata.js'
 import { leaseNowMs } from './lease-clock.js'
 
@@ -16,6 +17,10 @@ import { leaseNowMs } from './lease-clock.js'
 const REOPEN_DELAY_MS = 500
 /** The delay if the lease that broke the stream is not renewed again. */
 const SHORT_REOPEN_DELAY_MS = 10
+/** While a renewal is pending, a backoff is at most this share of its lease's remaining time. */
+const BACKOFF_SHARE = 1 / 8
+/** The interval at which that limit is applied, and its lower bound. */
+const BACKOFF_CHECK_MS = 50
 
 /** Response timeout of a one-time renewal. */
 const ONCE_TIMEOUT_MS = 3000
@@ -25,6 +30,8 @@ export interface Holder {
   readonly lease: LeaseId
   /** Response timeout of a renewal, in ms. */
   readonly answerMsMax: number
+  /** When the lease may expire, on the lease clock; undefined if that is unknown. */
+  readonly expiresAtMs?: number
   /** `sentMs` is when the request was sent, on the lease clock. */
   onRenewed(response: LeaseKeepAliveResponse, sentMs: number): void
   /** The renewal failed permanently. */
@@ -36,6 +43,11 @@ interface PendingRenewal {
   readonly holders: Set<Holder>
 }
 
+/** The connections of a client. */
+interface Network {
+  limitBackoff(backoffMsMax: number): void
+}
+
 type Stream = ClientStream<Encodable<typeof LeaseKeepAliveRequest>, LeaseKeepAliveResponse>
 
 /**
@@ -45,6 +57,7 @@ type Stream = ClientStream<Encodable<typeof LeaseKeepAliveRequest>, LeaseKeepAli
 export class Renewals {
   readonly #calls: Calls
   readonly #metadata: StreamMetadata
+  readonly #network: Network | undefined
   readonly #holders = new Set<Holder>()
   /** Requests without a response, oldest first. */
   readonly #pending = new Map<LeaseId, PendingRenewal>()
@@ -53,8 +66,10 @@ export class Renewals {
   #lastResponseMs = 0
   #reopening: NodeJS.Timeout | undefined
   #responseTimer: NodeJS.Timeout | undefined
+  #backoffTimer: NodeJS.Timeout | undefined
 
-  constructor(calls: Calls, metadata: StreamMetadata) {
+  constructor(calls: Calls, metadata: StreamMetadata, network: Network | undefined) {
+    this.#network = network
     this.#calls = calls
     this.#metadata = metadata
   }
@@ -66,6 +81,7 @@ export class Renewals {
   /** Renews a holder's lease once. The holder is notified once, unless it leaves first. */
   renew(holder: Holder): void {
     this.#holders.add(holder)
+    this.#backoffTimer ??= setTimeout(() => this.#limitBackoff(), BACKOFF_CHECK_MS)
     const known = this.#pending.get(holder.lease)
     if (known !== undefined) {
       known.holders.add(holder)
@@ -86,7 +102,25 @@ export class Renewals {
     if (this.#holders.size > 0) return
     clearTimeout(this.#reopening)
     this.#reopening = undefined
+    clearTimeout(this.#backoffTimer)
+    this.#backoffTimer = undefined
     this.#drop()
+  }
+
+  /** A lease must not expire between two attempts to reach a server that is back. */
+  #limitBackoff(): void {
+    this.#backoffTimer = undefined
+    if (this.#pending.size === 0) return
+    this.#network?.limitBackoff(this.#backoffMsMax)
+    this.#backoffTimer = setTimeout(() => this.#limitBackoff(), BACKOFF_CHECK_MS)
+  }
+
+  get #backoffMsMax(): number {
+    let earliestMs = Number.POSITIVE_INFINITY
+    for (const { holders } of this.#pending.values())
+      for (const { expiresAtMs = earliestMs } of holders)
+        earliestMs = Math.min(earliestMs, expiresAtMs)
+    return Math.max(BACKOFF_CHECK_MS, (earliestMs - leaseNowMs()) * BACKOFF_SHARE)
   }
 
   #open(): void {
@@ -137,7 +171,9 @@ export class Renewals {
     this.#drop()
     if (this.#calls.closing.aborted) return
     const delayMs =
-      error === undefined || this.#isTransient(error) ? REOPEN_DELAY_MS : SHORT_REOPEN_DELAY_MS
+      error === undefined || this.#isTransient(error)
+        ? Math.min(REOPEN_DELAY_MS, this.#backoffMsMax)
+        : SHORT_REOPEN_DELAY_MS
     if (this.#pending.size > 0) this.#reopening = setTimeout(() => this.#open(), delayMs)
   }
 
@@ -149,6 +185,8 @@ export class Renewals {
       return false
     }
     if (error.status === STATUS.CANCELLED || this.#calls.reopensAfter(error, true)) return true
+    // A login times out while the cluster has no leader.
+    if (error.isLogin && isTransient(error)) return true
     // Responses arrive in order, so the rejected request is the oldest one.
     const [oldest] = this.#pending.values()
     this.#refuse([...(oldest?.holders ?? [])], error)

@@ -65,6 +65,7 @@ export class Connection {
   #pingIntervalMs: number
   #failure: DialError | undefined
   #failedAttempts = 0
+  #failedAtMs = 0
   #timer: NodeJS.Timeout | undefined
 
   constructor(endpoint: Endpoint, options: ConnectionOptions, onChange: () => void) {
@@ -92,6 +93,12 @@ export class Connection {
     if (this.#state !== 'idle') return
     this.#state = 'connecting'
     this.#connect().catch((error: unknown) => this.#fail(error))
+  }
+
+  /** Ends the current backoff if it has lasted for `backoffMsMax`. */
+  limitBackoff(backoffMsMax: number): void {
+    if (this.#state === 'failed' && monotonicMs() - this.#failedAtMs >= backoffMsMax)
+      this.#reconnect()
   }
 
   /** Whether `request` may be called now. */
@@ -231,14 +238,16 @@ export class Connection {
       BACKOFF_MS_MAX,
     )
     this.#failedAttempts += 1
-    this.#timer = setTimeout(
-      () => {
-        this.#state = 'idle'
-        this.open()
-      },
-      backoffMs * (1 + JITTER * (2 * Math.random() - 1)),
-    )
+    this.#failedAtMs = monotonicMs()
+    const jittered = backoffMs * (1 + JITTER * (2 * Math.random() - 1))
+    this.#timer = setTimeout(() => this.#reconnect(), jittered)
     this.#onChange()
+  }
+
+  #reconnect(): void {
+    clearTimeout(this.#timer)
+    this.#state = 'idle'
+    this.open()
   }
 
   #checkLiveness(session: ClientSession, socket: Socket, connectMs: number): void {

@@ -75,6 +75,11 @@ export class NetworkChannel implements ClientChannel {
     return this.#connections.connected(deadline)
   }
 
+  /** Connects again to each endpoint whose last attempt failed at least `backoffMsMax` ago. */
+  limitBackoff(backoffMsMax: number): void {
+    for (const connection of this.#connections.all) connection.limitBackoff(backoffMsMax)
+  }
+
   close(): void {
     this.#connections.close()
   }

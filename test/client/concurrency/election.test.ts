@@ -97,6 +97,24 @@ test('locks can share a lease, and are released independently', async () => {
   expect(await client.count({ prefix: 'b/' })).toBe(0)
 })
 
+test('with a timeout of 0, a lock is tried once and leaves no key', async () => {
+  const held = await client.lock('once', { timeoutMs: 0 })
+  const second = client.lock('once', { timeoutMs: 0 })
+  await expect(second).rejects.toMatchObject({ code: 'DEADLINE_EXCEEDED' })
+  expect(await client.count({ prefix: 'once/' })).toBe(1)
+  await held.release()
+})
+
+test('a lock waiter fails at once when its caller revokes the lease', async () => {
+  const held = await client.lock('left')
+  const lease = await client.lease(3600)
+  const waiting = client.lock('left', { lease }).catch(({ code }) => code)
+  await expect.poll(() => client.count({ prefix: 'left/' })).toBe(2)
+  await lease.revoke()
+  expect(await waiting).toBe('SESSION_EXPIRED')
+  await held.release()
+})
+
 test('a lock waiter fails when its own lease is revoked', async () => {
   const held = await client.lock('gone')
   const lease = await client.lease(6)

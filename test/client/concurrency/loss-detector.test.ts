@@ -74,7 +74,7 @@ test('a key that is deleted and recreated during a disconnect is lost, despite a
   expect([lease.lost.aborted, await direct.count(lock.key)]).toEqual([false, 1])
 })
 
-test('a disconnect with a compaction, a release and a revocation are no loss', async () => {
+test('a disconnect with a compaction and a release are no loss, but a revocation is', async () => {
   const { relay, client, watched } = await relayed()
   const lease = await client.lease(LASTING.ttlSeconds)
   const own = await client.lock('own', LASTING)
@@ -88,10 +88,13 @@ test('a disconnect with a compaction, a release and a revocation are no loss', a
   await watched(8)
   await own.release()
   await released.release()
-  await lease.revoke()
+  const revocation = lease.revoke()
+  // Before the next waiter can acquire the lock.
+  expect(revoked.lost.reason).toMatchObject({ message: 'the lease was revoked' })
+  await revocation
   // Events arrive in order, so the earlier deletions have arrived once this one has.
   await Promise.all([once(witness.lost, 'abort'), direct.delete(witness.key)])
-  expect([own, released, revoked].map(({ lost }) => lost.aborted)).toEqual([false, false, false])
+  expect([own, released, lease].map(({ lost }) => lost.aborted)).toEqual([false, false, false])
 })
 
 test('a lock that is released at once opens no watch', async () => {

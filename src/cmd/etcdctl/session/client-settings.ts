@@ -97,7 +97,9 @@ export function namedEndpoints(flags: FlagValues): readonly string[] {
 export async function clientSettings(
   flags: FlagValues,
   console: Console,
-): Promise<ClientOptions & { readonly endpoints: readonly string[] }> {
+): Promise<
+  ClientOptions & Readonly<{ endpoints: readonly string[]; password?: string | undefined }>
+> {
   const discovered = await discoveredEndpoints(flags, console)
   const user = await userFrom(console, {
     user: flags.text('user'),
