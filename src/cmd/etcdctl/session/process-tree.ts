@@ -51,7 +51,7 @@ function signalAll(pids: Iterable<number>, signal: NodeJS.Signals): void {
   }
 }
 
-/** Signals the processes and their descendants, and returns all of them. */
+/** Signals unrelated processes and their descendants, and returns all of them. */
 function signalTree(roots: readonly number[], signal: NodeJS.Signals): readonly number[] {
   const tree = new Set(roots)
   try {
@@ -65,7 +65,8 @@ function signalTree(roots: readonly number[], signal: NodeJS.Signals): readonly 
     }
   } finally {
     signalAll(tree, signal)
-    signalAll(tree, 'SIGCONT')
+    // Children resume first. If `sudo` sees its command stopped, it stops this process too.
+    signalAll([...tree].reverse(), 'SIGCONT')
   }
   return [...tree]
 }
@@ -89,5 +90,10 @@ export async function stopProcessTree(root: number): Promise<void> {
       .filter(({ pid, parent }) => known.has(pid) || known.has(parent))
       .map(({ pid }) => pid)
   }
-  signalTree(left, 'SIGKILL')
+  const known = new Set(left)
+  const roots = runningProcesses().filter(({ pid, parent }) => known.has(pid) && !known.has(parent))
+  signalTree(
+    roots.map(({ pid }) => pid),
+    'SIGKILL',
+  )
 }
