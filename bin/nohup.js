@@ -25,13 +25,15 @@ function hasUnreadableInput() {
 }
 
 /**
- * Ignores SIGHUP if the process was started by nohup. The shell lines of bin/etcd can test that.
- * If Node.js was started first, as by npm, only nohup's redirections show it.
+ * Ignores SIGHUP if the process was started by nohup, and returns whether it was. The shell lines
+ * of a launcher can test that. If Node.js was started first, only nohup's redirections show it.
  */
 function honorNohup() {
-  if (process.platform === 'win32') return
-  if (process.env.SIGHUP_IGNORED === '1' || hasUnreadableInput() || refersTo(1, 'nohup.out'))
-    process.on('SIGHUP', () => {})
+  if (process.platform === 'win32') return false
+  const isIgnored =
+    process.env.SIGHUP_IGNORED === '1' || hasUnreadableInput() || refersTo(1, 'nohup.out')
+  if (isIgnored) process.on('SIGHUP', () => {})
+  return isIgnored
 }
 
 module.exports = { honorNohup }

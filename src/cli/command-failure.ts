@@ -17,6 +17,8 @@ export const EXIT = {
   findings: 6,
   /** `etcdutl rescue` created a data directory, but data is or may be lost. */
   dataLost: 7,
+  /** `etcdctl lock --timeout` gave up. EX_TEMPFAIL, which few commands return themselves. */
+  lockBusy: 75,
   badArguments: 128,
 } as const
 

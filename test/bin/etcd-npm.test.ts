@@ -30,7 +30,8 @@ describe.runIf(process.platform === 'linux')('the installed etcd command', () =>
 
   test('is the shell launcher after the install script', () => {
     postinstall()
-    expect(readFileSync(join(root, 'bin/etcd-npm.js'))).toEqual(readFileSync('bin/etcd'))
+    for (const program of ['bin/etcd', 'bin/etcdctl'])
+      expect(readFileSync(join(root, `${program}-npm.js`))).toEqual(readFileSync(program))
     expect(run()).toBe('131072,a b\n')
   })
 

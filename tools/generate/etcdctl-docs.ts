@@ -22,6 +22,7 @@ export const EXIT_CODES: readonly (readonly [code: string, meaning: string])[] =
   ['4', 'The output format or the value of a flag is not supported.'],
   ['5', 'The server interrupted a watch or a snapshot.'],
   ['6', 'The doctor command found a current or imminent failure.'],
+  ['75', 'The lock was still held by another client at the end of lock --timeout.'],
   ['128', 'Arguments are missing or conflict with each other.'],
 ]
 
@@ -107,6 +108,14 @@ Commands that exist only for the v2 API, such as \`set\`, \`ls\` and \`cluster-h
 ${table(['Code', 'Meaning'], EXIT_CODES)}
 
 \`etcdctl lock\` with a command exits with the exit code of that command. If the lock is lost, because its lease may have expired or its key was deleted, \`lock\` and \`elect\` exit with 1. \`lock\` first sends SIGTERM to the command and its descendants, and SIGKILL 2 seconds later; on Windows, it terminates them at once. It cannot stop a daemon that has detached from the command, or a process of another user.
+
+With \`--timeout\`, \`lock\` leaves the queue after that time and exits with 75, without running the command. \`--timeout 0\` tries once. If the cluster does not respond to the first attempt within the timeout, or within 5 seconds if that is longer, the exit code is 1.
+
+## Commands of lock and watch
+
+The command of \`lock\` or \`watch\` inherits the environment, the open descriptors, the resource limits and the ignored signals, such as SIGHUP under \`nohup\`. Unlike in etcd, the command of \`lock\` also reads the standard input, unless you redirect it.
+
+The shell script \`bin/etcdctl\` records this state before Node.js changes it. If Node.js is started directly, as by npm's \`etcdctl\` when install scripts were disabled, the command gets a higher limit of open files, may lack descriptors, and ignores SIGHUP only if the redirections of \`nohup\` are in place.
 
 ## Global flags`
 

@@ -3,7 +3,7 @@
 import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest'
+import { afterAll, beforeAll, expect, onTestFinished, test, vi } from 'vitest'
 import { bytesFromText } from '../../../src/base/bytes/byte-text.js'
 import { prefixEnd } from '../../../src/base/prefix-end.js'
 import { CommandFailure } from '../../../src/cli/command-failure.js'
@@ -66,6 +66,31 @@ test.each([
   expect([await holder.code, holder.console.stderr]).toEqual([1, `Error: ${message}\n`])
 })
 
+test.each(['0', '50ms'])('lock --timeout %s gives up, and leaves no key', async (timeout) => {
+  const name = `busy${timeout}`
+  const holder = begin(`lock ${name} --timeout ${timeout}`)
+  await expect.poll(() => holder.console.stdout, WAIT_OPTIONS).toMatch(/^busy/)
+  const second = begin(`lock ${name} --timeout ${timeout}`)
+  expect([await second.code, second.console.stdout]).toEqual([75, ''])
+  expect(
+    await member
+      .etcd()
+      .client()
+      .count({ prefix: `${name}/` }),
+  ).toBe(1)
+  await holder.stop()
+})
+
+test('lock --timeout acquires a lock that is released in time', async () => {
+  const client = member.etcd().client()
+  const held = await client.lock('soon')
+  const waiter = begin('lock soon --timeout 1h')
+  await expect.poll(() => client.count({ prefix: 'soon/' }), WAIT_OPTIONS).toBe(2)
+  await held.release()
+  await expect.poll(() => waiter.console.stdout, WAIT_OPTIONS).toMatch(/^soon\//)
+  await waiter.stop()
+})
+
 test.runIf(process.platform === 'linux')(
   'lock stops its command and the descendants when the lock is lost',
   async () => {
@@ -83,11 +108,20 @@ test.runIf(process.platform === 'linux')(
     const running = (): string[] =>
       pids().filter((pid) => /\) [^Z]/.test(read(`/proc/${pid}/stat`)))
     await expect.poll(running).toHaveLength(2)
+    const kill = vi.spyOn(process, 'kill')
+    onTestFinished(() => kill.mockRestore())
     await member.etcd().client().delete({ prefix: 'job/' })
     expect(await holder.code).toBe(1)
     expect(holder.console.stderr).toMatch(/^Error: the lock was lost .* the key was deleted/)
     expect(existsSync(join(directory, 'terminated'))).toBe(true)
     await expect.poll(running).toEqual([])
+    // No parent runs while its child is stopped, because `sudo` would then stop etcdctl.
+    const receivers = (signal: string): number[] =>
+      kill.mock.calls
+        .filter((call) => call[1] === signal)
+        .map(([pid]) => pid)
+        .slice(0, 3)
+    expect(receivers('SIGCONT')).toEqual(receivers('SIGSTOP').reverse())
   },
 )
 

@@ -91,6 +91,11 @@ export class Session {
     return this.#commandPath[0]
   }
 
+  /** Whether `etcdctl shell` runs this command. Standard input then belongs to the shell. */
+  get isInShell(): boolean {
+    return this.#options.applyDefaults !== undefined
+  }
+
   /** A new session with other flags and arguments. */
   withWords(read: ParsedArgs): Session {
     return new Session({ ...this.#options, read })

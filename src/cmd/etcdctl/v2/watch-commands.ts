@@ -1,7 +1,8 @@
 /** The `watch` and `exec-watch` commands. */
-import { spawn } from 'node:child_process'
 import { type Flag, numberFlag, switchFlag } from '../../../cli/flag.js'
 import { type KeyResponse, keyPath, nextEvent } from '../../../client/v2/keys.js'
+import { runChild } from '../session/child-process.js'
+import type { Environment } from '../session/environment.js'
 import { usageFailure, V2_EXIT, type V2Command, V2Exit, type V2Session } from './command.js'
 import { connect, failureLines } from './connect.js'
 import { firstArgument, printResponse } from './key-commands.js'
@@ -53,17 +54,16 @@ async function execWatch(session: V2Session): Promise<void> {
       console.err(`Ignored dir ${node.key} change\n`)
       return 'more'
     }
-    const child = spawn(program, rest, {
-      stdio: ['ignore', 'inherit', 'inherit'],
-      env: {
-        ...environment,
-        ETCD_WATCH_ACTION: action,
-        ETCD_WATCH_MODIFIED_INDEX: String(node.modifiedIndex ?? 0),
-        ETCD_WATCH_KEY: node.key ?? '',
-        ETCD_WATCH_VALUE: node.value ?? '',
-      },
+    // As in etcd 3.4, the command does not inherit the choice of the API.
+    const variables = ({ ETCDCTL_API: _api, ...inherited }: Environment): Environment => ({
+      ...inherited,
+      ETCD_WATCH_ACTION: action,
+      ETCD_WATCH_MODIFIED_INDEX: String(node.modifiedIndex ?? 0),
+      ETCD_WATCH_KEY: node.key ?? '',
+      ETCD_WATCH_VALUE: node.value ?? '',
     })
-    child.once('error', () => {
+    void runChild([program, ...rest], { environment, variables }).then((failure) => {
+      if (failure === undefined || failure.exitCode !== undefined) return
       console.err(`exec: "${program}": executable file not found in $PATH`)
       process.exit(V2_EXIT.badArguments)
     })

@@ -18,11 +18,14 @@ const NEWEST = ETCDCTL_37
 const ADDED = [
   /\n\nCommands that etcd's etcdctl does not have(?:\n {2}.*)+/g,
   /^(?:Authentication is enabled: pass|No member listens at|Add a unit| {6}--timestamps| {6}--context ).*\n/gm,
+  /^ {6}--timeout duration +exit with 75 .*\n/gm,
 ]
 /** Go runs `stty` to hide input, which prints an error if there is no terminal. */
 const STTY = /^stty: .*\n/gm
 /** Go's protobuf library varies this whitespace between builds. */
 const ALARM_BLANKS = /(?<=memberID:\d+) {1,2}(?=alarm:)/g
+/** `lock --timeout` widens the flag column of that command's help. */
+const LOCK_HELP_BLANKS = / +(?=help for lock$|timeout for session )/gm
 
 const without = (text: string | undefined, patterns: readonly RegExp[]): string =>
   patterns.reduce((rest, pattern) => rest.replace(pattern, ''), text ?? 'no such step')
@@ -46,7 +49,10 @@ const compare = (kind: MemberKind, all: typeof parts, program: string) => {
     const part = all.find(([, some]) => some.includes(step))?.[0] ?? ''
     const stdin = step.stdin === undefined ? '' : ` <<< ${JSON.stringify(step.stdin.slice(0, 80))}`
     test(`${part} ${at}: ${step.line}${stdin}`, () => {
-      const [own, other] = [without(ours[at], ADDED), without(theirs[at], [STTY])]
+      const [own, other] = [
+        without(ours[at], [...ADDED, LOCK_HELP_BLANKS]),
+        without(theirs[at], [STTY, LOCK_HELP_BLANKS]),
+      ]
       expect(own.replace(ALARM_BLANKS, ' ')).toBe(other.replace(ALARM_BLANKS, ' '))
     })
   }

@@ -2,10 +2,11 @@ import { textFromBytes } from '../../../../base/bytes/byte-text.js'
 import { failureText } from '../../../../base/failure-text.js'
 import type { Command } from '../../../../cli/command.js'
 import { badArguments, CommandFailure, EXIT } from '../../../../cli/command-failure.js'
-import { numberFlag } from '../../../../cli/flag.js'
+import { durationFlag, numberFlag } from '../../../../cli/flag.js'
 import { ClientError } from '../../../../client/client-error.js'
 import { METHODS } from '../../../../client/methods.js'
 import { RangeRequest } from '../../../../wire/rpc.js'
+import type { Environment } from '../../session/environment.js'
 import type { Run, Session } from '../../session/session.js'
 import { untilSignal } from '../../session/signals.js'
 import { rangeOutput } from '../kv/get.js'
@@ -22,8 +23,10 @@ async function run(session: Session): Promise<void> {
   if (name === undefined) {
     throw badArguments('lock takes a lock name argument and an optional command to execute')
   }
+  const timeoutMs = session.flags.isGiven('timeout') ? session.flags.number('timeout') : undefined
+  if (timeoutMs !== undefined && timeoutMs < 0) throw badArguments('--timeout must not be negative')
   try {
-    await untilSignal((ended) => hold(session, { name, command, ended }))
+    await untilSignal((ended) => hold(session, { name, command, timeoutMs, ended }))
   } catch (error) {
     if (error instanceof CommandFailure) throw error
     throw new CommandFailure(ClientError.from(error).goText, EXIT.error, error)
@@ -33,14 +36,14 @@ async function run(session: Session): Promise<void> {
 interface LockRequest {
   readonly name: string
   readonly command: readonly string[]
+  readonly timeoutMs: number | undefined
   readonly ended: AbortSignal
 }
 
-async function hold(session: Session, { name, command, ended }: LockRequest): Promise<void> {
+async function hold(session: Session, { command, ...wanted }: LockRequest): Promise<void> {
   const client = await session.client()
   const ownership = await acquireOwnership(client, {
-    name,
-    ended,
+    ...wanted,
     value: '',
     ttlSeconds: session.flags.number('ttl'),
     expired: 'mutex: session is expired',
@@ -52,12 +55,14 @@ async function hold(session: Session, { name, command, ended }: LockRequest): Pr
     const { runChild } = await import('../../session/child-process.js')
     const { lost } = ownership
     if (lost.aborted) throw new CommandFailure('mutex: session is expired')
-    const environment = {
+    const variables = (inherited: Environment): Environment => ({
       ETCD_LOCK_KEY: textFromBytes(key),
       ETCD_LOCK_REV: String(header?.revision ?? 0),
-      ...session.environment,
-    }
-    const failure = await runChild(command, environment, lost)
+      ...inherited,
+    })
+    const { environment, isInShell } = session
+    const options = { environment, variables, hasInput: !isInShell, stop: lost }
+    const failure = await runChild(command, options)
     if (lost.aborted) {
       // If the lease cannot be revoked, it expires.
       await ownership.release().catch(() => undefined)
@@ -78,6 +83,12 @@ async function hold(session: Session, { name, command, ended }: LockRequest): Pr
 export const lockCommand: Command<Run> = {
   use: 'lock <lockname> [exec-command arg1 arg2 ...]',
   short: 'Acquires a named lock',
-  flags: [numberFlag('ttl', 'timeout for session', TTL_S)],
+  flags: [
+    numberFlag('ttl', 'timeout for session', TTL_S),
+    durationFlag(
+      'timeout',
+      'exit with 75 if the lock is still held after this time; 0 tries once (default: no limit)',
+    ),
+  ],
   run,
 }

@@ -17,6 +17,7 @@ import {
   watchVariables,
 } from '../../arguments/watch-arguments.js'
 import { isProgress, watchOutput } from '../../output/watch.js'
+import type { Environment } from '../../session/environment.js'
 import { blockingErrorHint } from '../../session/error-hints.js'
 import { hintDuringWatch } from '../../session/other-api-hints.js'
 import type { Run, Session } from '../../session/session.js'
@@ -75,13 +76,14 @@ async function show(
   // Loaded on demand: few watches need it, and it is slow to load.
   const { runChild } = await import('../../session/child-process.js')
   for (const { type, kv } of events) {
-    const failure = await runChild(command, {
-      ...session.environment,
+    const variables = (inherited: Environment): Environment => ({
+      ...inherited,
       ETCD_WATCH_REVISION: String(header?.revision ?? 0),
       ETCD_WATCH_EVENT_TYPE: goQuote(type),
       ETCD_WATCH_KEY: goQuote(textFromBytes(kv?.key ?? NOTHING)),
       ETCD_WATCH_VALUE: goQuote(textFromBytes(kv?.value ?? NOTHING)),
     })
+    const failure = await runChild(command, { environment: session.environment, variables })
     if (failure === undefined) continue
     console.err(`command ${goQuoteList(command)} error (${failure.text})\n`)
     throw new CommandFailure('')
