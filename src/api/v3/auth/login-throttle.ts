@@ -1,1 +1,0 @@
-export type { LoginThrottle } from '../../../platform/passwords/login-throttle.js'
