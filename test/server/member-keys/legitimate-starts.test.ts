@@ -1,12 +1,13 @@
 // Goal: member keys lock out no legitimate member, and cost no request. Method: in-process members
 // with authentication, which start in each of the ways that the manual describes.
 import { once } from 'node:events'
-import { existsSync, rmSync, writeFileSync } from 'node:fs'
+import { existsSync, renameSync, rmSync, writeFileSync } from 'node:fs'
 import { createServer, request } from 'node:http'
 import { join } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
 import { NO_MEMBER } from '../../../src/base/ids.js'
 import { METHODS } from '../../../src/client/methods.js'
+import { run } from '../../cmd/etcdutl/offline.js'
 import { freePort } from '../../suites/interop/support/ports.js'
 import { eventually } from '../../support/until.js'
 import { KeyedCluster } from './keyed-cluster.js'
@@ -104,6 +105,37 @@ test('a cluster starts without its key files, and a survivor with --force-new-cl
   await cluster.start('m4', EXISTING)
   await cluster.untilKeys(2)
   await cluster.expectServing()
+})
+
+test('restored and rescued members begin without the old keys', async () => {
+  const cluster = await KeyedCluster.withAuth({ enableV2: true })
+  const names = [...cluster.peerUrls.keys()]
+  const saved = join(cluster.directory, 'saved.db')
+  const chunks: Uint8Array[] = []
+  const stream = cluster.root().stream(METHODS.snapshot)
+  await stream.send({})
+  await stream.end()
+  for await (const { blob } of stream.responses) chunks.push(Uint8Array.from(blob))
+  writeFileSync(saved, Buffer.concat(chunks))
+  const initial = `--initial-cluster=${[...cluster.peerUrls].map((pair) => pair.join('=')).join()}`
+  const old = cluster.dataDir('old')
+  for (const command of [
+    ['snapshot', 'restore', saved],
+    ['rescue', old],
+  ]) {
+    await cluster.stop(...names)
+    rmSync(old, { recursive: true, force: true })
+    renameSync(cluster.dataDir('m1'), old)
+    for (const [name, url] of cluster.peerUrls) {
+      rmSync(cluster.dataDir(name), { recursive: true, force: true })
+      const own = [`--name=${name}`, `--initial-advertise-peer-urls=${url}`]
+      const ended = await run(...command, ...own, initial, `--data-dir=${cluster.dataDir(name)}`)
+      expect(ended).toMatchObject({ code: 0 })
+    }
+    await cluster.startAll(...names)
+    await cluster.untilKeys(3)
+    await cluster.expectServing()
+  }
 })
 
 test('a member behind an HTTP proxy gets no key, and the metrics name it', async () => {
