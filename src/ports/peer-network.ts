@@ -67,6 +67,8 @@ export interface PeerNetwork {
   isOfThisProgram(id: MemberId): boolean
   /** Whether the peer is known to send no backend on request; false until it was reached. */
   ignoresBackendRequests(id: MemberId): boolean
+  /** Whether the peer is known to ignore `Sorted` in a v2 SYNC; false until it was reached. */
+  ignoresSortedExpiry(id: MemberId): boolean
 }
 
 /** The network's calls to the member. All are synchronous and fast. */

@@ -255,12 +255,12 @@ export function isPlainV2(data: Uint8Array): boolean {
   )
 }
 
-/** The time of an entry that expires v2 keys; undefined, quickly, for any other entry. */
-export function peekV2SyncTime(payload: Uint8Array): bigint | undefined {
+/** The request of an entry that expires v2 keys; undefined, quickly, for any other entry. */
+export function peekV2Sync(payload: Uint8Array): V2Request | undefined {
   const data = unwrapV2(payload)
   const start = methodStart(data)
   if (start === -1 || data[start + 1] !== 'S'.charCodeAt(0) || !isPlainV2(data)) return undefined
-  return V2Request.decode(data).Time
+  return V2Request.decode(data)
 }
 
 /**

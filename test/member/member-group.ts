@@ -304,6 +304,7 @@ export class MemberGroup {
       etcdVersionOf: () => undefined,
       v2SupportOf: () => 'present',
       ignoresBackendRequests: () => false,
+      ignoresSortedExpiry: () => false,
       refusesConnections: (id) => this.refusing.has(id),
       roundTripMs: () => undefined,
       isOfThisProgram: (id) => this.hosts.some(({ member }) => member.id === id),

@@ -32,6 +32,18 @@ export class IndexedHeap<T> {
     return this.#items[0]
   }
 
+  /** `soonest` and all items that are equal to it. Cost: their number. */
+  allSoonest(): T[] {
+    const items = this.#items
+    const found = items.slice(0, 1)
+    for (const parent of found) {
+      const left = 2 * this.#access.heapIndex(parent) + 1
+      for (const child of items.slice(left, left + 2))
+        if (!this.#access.isSooner(parent, child)) found.push(child)
+    }
+    return found
+  }
+
   /** Inserts the item, or repositions it after its due time changed. Cost: O(log n). */
   put(item: T): void {
     const index = this.#access.heapIndex(item)

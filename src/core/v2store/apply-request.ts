@@ -101,7 +101,10 @@ export function applyV2Request(store: V2Store, request: V2Operation, nowMs: numb
       // etcd and earlier releases propose these. No client of this member waits for the children.
       return store.getNode({ path, nowMs })
     case 'SYNC':
-      return { kind: 'synced', expired: store.deleteExpiredKeys(request.Time, nowMs) }
+      return {
+        kind: 'synced',
+        expired: store.deleteExpiredKeys(request.Time, nowMs, request.Sorted),
+      }
     default:
       return { kind: 'unknown-method' }
   }

@@ -19,8 +19,12 @@ const AS_ETCD = 1n
 export const markForMixedCluster = (operation: V2Operation): V2Operation =>
   operation.PrevExist === true ? { ...operation, Time: AS_ETCD } : operation
 
-/** Whether the request can be meant to update a directory, judging by this member's tree. */
-export const mayUpdateDirectory = (store: V2Store, request: V2Operation): boolean =>
+/**
+ * Whether a finer expiry would make the request behave as in etcd: it is not marked, and can be
+ * meant to update a directory, judging by this member's tree.
+ */
+export const needsWholeMilliseconds = (store: V2Store, request: V2Operation): boolean =>
+  request.Time !== AS_ETCD &&
   request.PrevExist === true &&
   request.Val === '' &&
   (request.Dir || store.peek(request.Path) === undefined)

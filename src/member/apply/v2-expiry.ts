@@ -1,6 +1,6 @@
 import type { V2Store } from '../../core/v2store/store.js'
 import type { Clock } from '../../ports/clock.js'
-import { peekV2SyncTime } from '../../wire/raft-envelope.js'
+import { peekV2Sync } from '../../wire/raft-envelope.js'
 import type { Entry } from '../../wire/raftpb.js'
 
 /**
@@ -10,6 +10,6 @@ import type { Entry } from '../../wire/raftpb.js'
  */
 export function hasMoreToExpire(v2: V2Store, entry: Entry, clock: Pick<Clock, 'wallMs'>): boolean {
   if (!v2.hasTtlKeys || entry.type !== 'EntryNormal') return false
-  const timeNs = peekV2SyncTime(entry.data)
-  return timeNs !== undefined && !v2.expireStep(timeNs, clock.wallMs())
+  const sync = peekV2Sync(entry.data)
+  return sync !== undefined && !v2.expireStep(sync.Time, clock.wallMs(), sync.Sorted)
 }

@@ -96,11 +96,12 @@ export class ClusterSupervisor {
 
   /** Proposes a SYNC entry with the current time, so that all members expire the same keys. */
   #superviseV2Expiry(nowMs: number): void {
-    const { clock, admission } = this.#options
+    const { clock, admission, network } = this.#options
     const { state } = this.#options.current
     if (!state.v2.hasTtlKeys) return
     this.#nextV2SyncMs = nowMs + V2_SYNC_MS
     const Time = BigInt(Math.floor(clock.wallMs())) * 1_000_000n
-    admission.proposeV2(V2Request.create({ Method: 'SYNC', Time }), () => undefined)
+    const Sorted = !state.membership.memberIds().some((id) => network.ignoresSortedExpiry(id))
+    admission.proposeV2(V2Request.create({ Method: 'SYNC', Time, Sorted }), () => undefined)
   }
 }

@@ -76,6 +76,11 @@ export class Snapshotter {
   #cutThrough: LogIndex | undefined
   /** `cutThrough` requires a snapshot on disk too. */
   #isSaveDue = false
+  /**
+   * The v2 store's `nestedTies` at the newest snapshot. After a rollback, 2.0.0 would replay their
+   * expiry in another order, so a snapshot replaces that entry.
+   */
+  #savedNestedTies = 0
   /** The loop's `appliedBytes` beyond which the next snapshot is due. */
   #dueAtBytes: number
 
@@ -123,15 +128,17 @@ export class Snapshotter {
   resume(savedIndex: LogIndex): void {
     this.#isSuspended = false
     this.savedIndex = savedIndex
+    this.#savedNestedTies = 0
   }
 
   /** Truncates the in-memory Raft log, and saves a snapshot if one is due or `isForced` is set. */
   maybeSave(applied: LogIndex, isForced: boolean): void {
     if (this.#cutThrough !== undefined && applied >= this.#cutThrough) this.#isSaveDue = true
     this.#truncate(applied)
-    const { loop, settings } = this.#options
+    const { current, loop, settings } = this.#options
     const isDue =
       this.#isSaveDue ||
+      current.state.v2.nestedTies > this.#savedNestedTies ||
       applied - this.savedIndex > settings.snapshotCount ||
       loop.appliedBytes > this.#dueAtBytes ||
       buggify('member/snapshot-early')
@@ -210,6 +217,7 @@ export class Snapshotter {
     const { appliedBytes } = loop
     this.#isSaving = true
     this.#isSaveDue = false
+    this.#savedNestedTies = state.v2.nestedTies
     log.info('triggering snapshot', {
       'local-member-applied-index': applied,
       'local-member-snapshot-index': this.savedIndex,

@@ -157,6 +157,7 @@ export class PeerHandler {
     response.setHeader('X-Server-Version', SERVER_VERSION)
     response.setHeader('X-Server-Program', PROGRAM)
     response.setHeader('X-Server-Sends', 'backend')
+    response.setHeader('X-Server-Expiry', 'sorted')
     response.setHeader('X-Etcd-Cluster-ID', clusterIdText)
     if (!this.#isCompatible(request, response)) return
     const slash = path.lastIndexOf('/')

@@ -203,6 +203,10 @@ export class PeerTransport implements PeerNetwork {
     return this.#peers.get(id)?.program === 'this'
   }
 
+  ignoresSortedExpiry(id: MemberId): boolean {
+    return this.#peers.get(id)?.ignoresSortedExpiry === true
+  }
+
   ignoresBackendRequests(id: MemberId): boolean {
     return this.#peers.get(id)?.ignoresBackendRequests === true
   }

@@ -119,6 +119,10 @@ export class Peer {
     return this.#status.v2Support
   }
 
+  get ignoresSortedExpiry(): boolean {
+    return this.#status.ignoresSortedExpiry
+  }
+
   get ignoresBackendRequests(): boolean {
     return this.#status.ignoresBackendRequests
   }

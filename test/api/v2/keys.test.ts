@@ -116,6 +116,14 @@ describe('keys', () => {
     expect(updated.json().node).toMatchObject({ dir: true, ttl: 1000 })
   })
 
+  test('directory updates in a cluster with etcd get distinct expiries', async () => {
+    server.source.now = Date.UTC(2026, 0, 1)
+    server.source.isAlone = false
+    await ask('PUT', '/d', 'dir=true')
+    const update = async () => (await ask('PUT', '/d', 'dir=true&prevExist=true&ttl=9')).json().node
+    expect((await update()).expiration).not.toBe((await update()).expiration)
+  })
+
   test('a prevIndex of 2^64 - 1 fails the comparison', async () => {
     await ask('PUT', '/foo', 'value=bar')
     const answer = await ask('PUT', '/foo', 'value=x&prevIndex=18446744073709551615')

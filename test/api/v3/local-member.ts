@@ -86,6 +86,7 @@ const network: PeerNetwork = {
   etcdVersionOf: () => undefined,
   v2SupportOf: () => 'present',
   ignoresBackendRequests: () => false,
+  ignoresSortedExpiry: () => false,
   refusesConnections: () => false,
   roundTripMs: () => undefined,
   isOfThisProgram: () => false,

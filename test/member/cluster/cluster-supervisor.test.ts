@@ -63,29 +63,34 @@ test('a failed version proposal is retried', () => {
   expect(proposed).toHaveLength(2)
 })
 
-test('the leader proposes SYNC twice a second while v2 keys have TTLs', () => {
+test.each([
+  false,
+  true,
+])('the leader proposes SYNC twice a second while v2 keys have TTLs; old peer: %s', (isOld) => {
   const clock = { nowMs: 0 }
   const v2 = { hasTtlKeys: true }
   const proposed: unknown[] = []
   const version = parseVersion(SERVER_VERSION)
+  const peer = { id: memberId(2n), name: 'b', peerUrls: [], clientUrls: [], isLearner: false }
   const membership = new Membership({
     clusterId: clusterId(1n),
-    stored: { members: [], removed: [], version },
+    stored: { members: [peer], removed: [], version },
   })
   const supervisor = new ClusterSupervisor(
     optionsWith({
       id: memberId(1n),
       leadership: { isLeader: true },
       clock: { monotonicMs: () => clock.nowMs, wallMs: () => 1_000_000.5 + clock.nowMs },
-      leaderCalls: { versions: (_others, done) => done([]) },
-      admission: { proposeV2: ({ Method, Time }) => proposed.push([Method, Time]) },
+      leaderCalls: { versions: () => undefined },
+      network: { ignoresSortedExpiry: () => isOld },
+      admission: { proposeV2: ({ Method, Time, Sorted }) => proposed.push([Method, Time, Sorted]) },
       current: { state: { membership, v2 } },
     }),
   )
   for (; clock.nowMs < 1000; clock.nowMs += 100) supervisor.tick()
   expect(proposed).toEqual([
-    ['SYNC', 1_000_000_000_000n],
-    ['SYNC', 1_000_500_000_000n],
+    ['SYNC', 1_000_000_000_000n, !isOld],
+    ['SYNC', 1_000_500_000_000n, !isOld],
   ])
   v2.hasTtlKeys = false
   for (; clock.nowMs < 2000; clock.nowMs += 100) supervisor.tick()

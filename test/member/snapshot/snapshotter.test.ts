@@ -150,7 +150,7 @@ describe('a member that was sent a snapshot', () => {
       log: { warn: () => warnings++ },
       current: {
         confState: ConfState.create(),
-        state: { membership: { downgrade: { isEnabled: false } } },
+        state: { membership: { downgrade: { isEnabled: false } }, v2: { nestedTies: 0 } },
       },
     })
     const keeper = new Snapshotter(member)

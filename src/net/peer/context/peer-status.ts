@@ -35,6 +35,8 @@ export class PeerStatus {
    * backend on request.
    */
   ignoresBackendRequests = false
+  /** Whether its last stream lacked the header which announces `Sorted` in a v2 SYNC. */
+  ignoresSortedExpiry = false
   /**
    * The version that the peer reported on a stream that is still open; undefined = it must be
    * fetched.

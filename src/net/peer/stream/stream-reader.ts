@@ -268,6 +268,7 @@ class StreamAttempt implements FrameSink {
         : new MessageFrameDecoder(this, context.sizes)
     peerStatus.program = programOf(headers)
     peerStatus.ignoresBackendRequests = headers.get('x-server-sends') !== 'backend'
+    peerStatus.ignoresSortedExpiry = headers.get('x-server-expiry') !== 'sorted'
     peerStatus.version = headers.get('x-server-version')
     peerStatus.etcdVersion = peerStatus.program === 'etcd' ? peerStatus.version : undefined
     peerStatus.lacksV2Api = lacksV2Api(parseVersion(peerStatus.etcdVersion ?? ''))

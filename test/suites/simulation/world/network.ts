@@ -416,6 +416,10 @@ class Attachment implements PeerNetwork {
     return undefined
   }
 
+  ignoresSortedExpiry(): boolean {
+    return false
+  }
+
   ignoresBackendRequests(): boolean {
     return false
   }
