@@ -10,15 +10,32 @@ import { reachedIndex } from './findings.js'
 import { type Comparison, shortWalFailure } from './plan-mismatch.js'
 import { fail, type Plan, repair, warn } from './repairs.js'
 
+const missingText = ({ findings, wal }: Comparison): string =>
+  `snap: the snapshot file of entry ${wal.record.index} in ${memberPath(findings, 'snap')} is ` +
+  'missing or corrupt'
+
+/** The failure of a start that would serve the v2 API without the data of a lost snapshot file. */
+export function lostV2Failure(compared: Comparison): Plan {
+  const advice = adviceFor(compared.findings, compared.settings)
+  const keep = advice.action === 'replace-member' ? advice.text : 'restore a backup of the v2 keys'
+  const text =
+    'if the v2 API was never used, or its data may be lost, start once with --enable-v2=false ' +
+    `(with --config-file: enable-v2: false). Otherwise put the file back, or ${keep}`
+  const loss = 'The v3 data is complete, but only that file has the v2 keys and v2 users'
+  return fail('SNAPSHOT_MISSING', `${missingText(compared)}. ${loss}`, {
+    action: 'disable-v2',
+    paths: [],
+    text,
+  })
+}
+
 /**
  * The new snapshot has the backend's membership and an empty v2 store. Fails where that is unsafe,
  * or could drop v2 data unnoticed.
  */
 export function planLostSnapshot(compared: Comparison): Plan {
   const { findings, settings, wal, position } = compared
-  const missing =
-    `snap: the snapshot file of entry ${wal.record.index} in ${memberPath(findings, 'snap')} is ` +
-    'missing or corrupt'
+  const missing = missingText(compared)
   const advice = adviceFor(findings, settings)
   const at = confirmedPosition(compared)
   if (typeof at === 'string') return fail('SNAPSHOT_MISSING', `${missing}, and ${at}`, advice)
@@ -30,19 +47,7 @@ export function planLostSnapshot(compared: Comparison): Plan {
     !isV2Saved &&
     (findings.databaseIndex !== position.index ||
       storageVersionOf(position.membership.version) === undefined)
-  if (mayHaveV2 && settings.enableV2) {
-    const keep =
-      advice.action === 'replace-member' ? advice.text : 'restore a backup of the v2 keys'
-    const text =
-      'if the v2 API was never used, or its data may be lost, start once with --enable-v2=false ' +
-      `(with --config-file: enable-v2: false). Otherwise put the file back, or ${keep}`
-    const loss = 'The v3 data is complete, but only that file has the v2 keys and v2 users'
-    return fail('SNAPSHOT_MISSING', `${missing}. ${loss}`, {
-      action: 'disable-v2',
-      paths: [],
-      text,
-    })
-  }
+  if (mayHaveV2 && settings.enableV2) return lostV2Failure(compared)
   const message =
     'no usable snapshot file; resuming from the backend and the WAL' +
     (mayHaveV2 ? '. Any v2 keys and v2 users of this member are lost' : '')

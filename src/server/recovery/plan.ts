@@ -23,7 +23,7 @@ import { HISTORY_FILE, ownDataPaths } from './inspect-restore.js'
 import type { IntactWal } from './inspect-wal.js'
 import { membershipIn } from './known-members.js'
 import { CORRUPTION_MARKER } from './leveldb-tables.js'
-import { planLostSnapshot } from './plan-lost-snapshot.js'
+import { lostV2Failure, planLostSnapshot } from './plan-lost-snapshot.js'
 import { type Comparison, planMismatch } from './plan-mismatch.js'
 import {
   assertPlanRules,
@@ -83,6 +83,9 @@ function choosePlan(findings: Findings, settings: PlanSettings): Plan {
     holeFailure(compared) ??
     (wal.isSnapshotLost ? planLostSnapshot(compared) : planMismatch(compared))
   if (plan.kind === 'fail') return plan
+  // A restore that has started once had a snapshot file. etcd's restore may have written none.
+  const hasLostV2 = wal.snapshotSource === 'wal' && backend.kind === 'engine'
+  if (hasLostV2 && settings.enableV2) return lostV2Failure(compared)
   const fromDatabase = databaseSnapshot(compared, plan.repairs)
   const repairs =
     fromDatabase === undefined

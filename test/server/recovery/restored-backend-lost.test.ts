@@ -7,7 +7,7 @@ import { join } from 'node:path'
 import { afterEach, beforeEach, expect, test } from 'vitest'
 import { connect, type SimpleClient } from '../../../src/client/index.js'
 import { nodeDisk } from '../../../src/platform/fs/disk.js'
-import { Etcd } from '../../../src/server/etcd.js'
+import { Etcd, type EtcdOptions } from '../../../src/server/etcd.js'
 import { readRepairs } from '../../../src/server/recovery/repair-history.js'
 import { run, savedDatabase } from '../../cmd/etcdutl/offline.js'
 
@@ -17,14 +17,14 @@ const inMember = (...names: string[]): string => join(directory, 'data', 'member
 
 async function withMember(
   use: (client: SimpleClient) => Promise<unknown>,
-  autoRepair = true,
+  settings: EtcdOptions = {},
 ): Promise<unknown> {
   const dataDir = join(directory, 'data')
   const etcd = await Etcd.start({
     dataDir,
     listenClientUrls: URLS,
     listenPeerUrls: URLS,
-    autoRepair,
+    ...settings,
   })
   const client = connect({ endpoints: [etcd.clientUrl] })
   try {
@@ -67,7 +67,7 @@ test('with the restored file it rebuilds its backend with every key', async () =
 
 test('rebuilding a missing backend from the restored file is a self-repair', async () => {
   rmSync(inMember('leveldb'), { recursive: true })
-  await expect(withMember(values, false)).rejects.toMatchObject({
+  await expect(withMember(values, { autoRepair: false })).rejects.toMatchObject({
     code: 'BACKEND_MISSING',
     advice: { action: 'enable-repair' },
   })
@@ -80,6 +80,9 @@ test('a lost snapshot file of the restore is rebuilt, so new members get the bac
   const original = readFileSync(inMember('snap', name))
   rmSync(inMember('snap', name))
   rmSync(inMember('snapshot.spare'))
+  // Only that file had the v2 data of the restore.
+  await expect(withMember(values)).rejects.toMatchObject({ advice: { action: 'disable-v2' } })
+  await withMember(values, { enableV2: false })
   expect(await withMember(values)).toEqual(['v', 'later'])
   expect(readFileSync(inMember('snap', name))).toEqual(original)
 })
