@@ -1,120 +1,136 @@
 /** Looks for the backups of a member that has no data directory to say which files are its own. */
-import { failureText } from '../base/failure-text.js'
-import { idToHex } from '../base/ids.js'
 import type { ClusterMember } from '../core/membership/cluster-member.js'
 import { readMembershipTree } from '../core/membership/membership-tree.js'
 import { V2Store } from '../core/v2store/store.js'
-import { sleep } from '../platform/timers.js'
-import type { Log } from '../ports/log.js'
+import { failureWithOwner } from '../platform/fs/owner-hint.js'
 import { decodeSnapshotFile } from '../store/snapshot/snapshot-file.js'
 import { BackupDecoder } from './backup-decoder.js'
 import { pathInLocation } from './backup-reader.js'
 import type { BackupTarget } from './backup-target.js'
+import { isOwnedBy } from './chains.js'
 import {
+  type BackupFiles,
   groupBackupFiles,
   isEncryptedName,
-  type PositionName,
   parseBackupName,
   positionOf,
 } from './file-names.js'
-import { openTarget } from './open-target.js'
+import { isObjectStore, openTarget } from './open-target.js'
+import { untilStalled } from './stall-timeout.js'
 
-/** After this time, the location counts as unreachable. */
-const SEARCH_MS_MAX = 10_000
-/** How many data directories with other member ids are examined, the newest first. */
-const OTHER_OWNERS_MAX = 16
-
-/** The newest backups of a member. */
+/** The newest backups that are, or may be, those of a member. */
 export interface OwnBackups {
+  readonly kind: 'own' | 'unknown-owner'
   /** The argument of `etcdutl snapshot restore`. */
   readonly path: string
-  /** Whether `path` is one snapshot file, because there is no WAL archive. */
-  readonly isFile: boolean
   readonly isEncrypted: boolean
   readonly timeMs: number
 }
 
-type Identity = Pick<ClusterMember, 'id' | 'name' | 'peerUrls'>
-
-/** Undefined if there are none. Also if the location cannot be read, which is logged. */
-export async function findOwnBackups(
-  location: string,
-  own: Identity,
-  log: Log,
-): Promise<OwnBackups | undefined> {
-  const ended = new AbortController()
-  // A read of a network file system cannot be aborted.
-  const timeout = sleep(SEARCH_MS_MAX, ended.signal).then(() => {
-    throw new Error(`no response within ${SEARCH_MS_MAX / 1000}s`)
-  })
-  try {
-    return await Promise.race([search(location, own, ended.signal), timeout])
-  } catch (error) {
-    if ((error as NodeJS.ErrnoException).code !== 'ENOENT') {
-      log.warn('cannot check --backup-dir for backups of this member; starting regardless', {
-        error: failureText(error),
-      })
-    }
-    return undefined
-  } finally {
-    ended.abort()
-  }
+/** A location that may have such backups. */
+export interface UnreadableLocation {
+  readonly kind: 'unreadable'
+  readonly error: string
 }
 
-async function search(
+/** The member that looks for its backups, and all members of the cluster in its flags. */
+interface Searcher {
+  readonly own: Pick<ClusterMember, 'id' | 'name' | 'peerUrls'>
+  readonly members: readonly Pick<ClusterMember, 'id'>[]
+}
+
+/**
+ * Undefined only if the location is known to have no backups of the member. The search has no time
+ * limit while it makes progress. Throws if the location is invalid.
+ */
+export async function findOwnBackups(
   location: string,
-  own: Identity,
+  searcher: Searcher,
   signal: AbortSignal,
-): Promise<OwnBackups | undefined> {
+): Promise<OwnBackups | UnreadableLocation | undefined> {
   const target = await openTarget(location)
+  const isBucket = isObjectStore(location)
+  const search = (onProgress: () => void) =>
+    searchIn({ location, target, signal, onProgress }, searcher)
   try {
-    const names = await target.list(signal, (name) => parseBackupName(name)?.kind !== 'log')
-    const files = groupBackupFiles(names)
-    const newest = new Map(files.stores.map((store) => [store.member, store]))
-    let othersLeft = OTHER_OWNERS_MAX
-    for (const { member, name, timeMs } of [...newest.values()].sort(
-      (a, b) => b.timeMs - a.timeMs,
-    )) {
-      const position = positionOf(name, files)
-      const isOwn =
-        idOf(member) === idToHex(own.id) ||
-        (position !== undefined && othersLeft-- > 0 && (await isOf(own, position, target, signal)))
-      if (!isOwn) continue
-      const isFile = position === undefined
-      const path = pathInLocation(location, isFile ? name : { member, chain: undefined })
-      return { path, isFile, isEncrypted: isEncryptedName(name), timeMs }
-    }
-    return undefined
+    // Each S3 request has that timeout already. A read of a network file system cannot be aborted.
+    return await (isBucket
+      ? search(() => undefined)
+      : untilStalled(`reading ${location}`, search, signal))
+  } catch (error) {
+    const { code, name } = error as NodeJS.ErrnoException
+    const isMissing = isBucket ? name === 'NoSuchBucket' : code === 'ENOENT' || code === 'ENOTDIR'
+    if (isMissing) return undefined
+    return { kind: 'unreadable', error: failureWithOwner(error) }
   } finally {
     target.close()
   }
 }
 
-const idOf = (owner: string): string | undefined => owner.split('.')[0]
+interface Search {
+  readonly location: string
+  readonly target: BackupTarget
+  readonly signal: AbortSignal
+  readonly onProgress: () => void
+}
 
-/**
- * A restore or a replacement gives a member an id that its flags do not lead to. Its name and peer
- * URL still identify it. False if the file is encrypted or corrupt.
- */
-async function isOf(
-  own: Identity,
-  { member, name }: PositionName,
-  target: BackupTarget,
-  signal: AbortSignal,
-): Promise<boolean> {
-  if (isEncryptedName(name)) return false
+async function searchIn(
+  search: Search,
+  { own, members }: Searcher,
+): Promise<OwnBackups | undefined> {
+  const { location, target, signal, onProgress } = search
+  const names = await target.list(signal, (name) => parseBackupName(name)?.kind !== 'log')
+  const files = groupBackupFiles(names)
+  const newest = new Map(files.stores.map((store) => [store.member, store]))
+  for (const { member, name, timeMs } of [...newest.values()].sort((a, b) => b.timeMs - a.timeMs)) {
+    onProgress()
+    const hasOwnId = isOwnedBy(member, own.id)
+    if (!hasOwnId && members.some(({ id }) => isOwnedBy(member, id))) continue
+    // A restore or a replacement gives a member an id that its flags do not lead to. Its name and
+    // peer URL still identify it.
+    const isOwn = hasOwnId || (await isWrittenBy(own, member, files, search))
+    if (isOwn === false) continue
+    const hasArchive = positionOf(name, files) !== undefined
+    const path = pathInLocation(location, hasArchive ? { member, chain: undefined } : name)
+    return {
+      kind: isOwn ? 'own' : 'unknown-owner',
+      path,
+      isEncrypted: isEncryptedName(name),
+      timeMs,
+    }
+  }
+  return undefined
+}
+
+/** Whether `own` wrote the files of `owner`; undefined without a readable position file. */
+async function isWrittenBy(
+  own: Searcher['own'],
+  owner: string,
+  { positions }: BackupFiles,
+  { target, signal, onProgress }: Search,
+): Promise<boolean | undefined> {
+  const position = positions.findLast(({ member }) => member === owner)
+  if (position === undefined || isEncryptedName(position.name)) return undefined
+  const { name } = position
+  async function* chunks(): AsyncGenerator<Uint8Array> {
+    for await (const chunk of target.read(name, signal)) {
+      onProgress()
+      yield chunk
+    }
+  }
   const decoder = new BackupDecoder(undefined)
   try {
-    const { data } = decodeSnapshotFile(await decoder.read(target.read(name, signal), name))
     const v2 = new V2Store()
-    v2.recover(data, 'cluster')
+    v2.recover(decodeSnapshotFile(await decoder.read(chunks(), name)).data, 'cluster')
     const tree = readMembershipTree(v2)
     const members = tree.kind === 'read' ? tree.stored.members : []
-    const owner = members.find(({ id }) => idToHex(id) === idOf(member))
-    return owner?.name === own.name && owner.peerUrls.some((url) => own.peerUrls.includes(url))
+    // A member has no name until it has published its attributes.
+    const writer = members.find((one) => isOwnedBy(owner, one.id) && one.name !== '')
+    if (writer === undefined) return undefined
+    return writer.name === own.name && writer.peerUrls.some((url) => own.peerUrls.includes(url))
   } catch {
     signal.throwIfAborted()
-    return false
+    return undefined
   } finally {
     await decoder.close()
   }

@@ -253,7 +253,11 @@ test('rescue reads an encrypted backup', async () => {
 
 test('a new member does not start with an invalid recipient or a quoted URL', async () => {
   const withKey = (key: string) =>
-    start({ dataDir: `${dataDir}-new`, backupEncryptionRecipients: [oldKey.recipient, key] })
+    start({
+      dataDir: `${dataDir}-new`,
+      backupDir: `${backupDir}-new`,
+      backupEncryptionRecipients: [oldKey.recipient, key],
+    })
   await expect(withKey('age1typo')).rejects.toThrow('recipient 2 is not a valid age public key')
   await expect(withKey(oldKey.identity)).rejects.toThrow('never give a member the secret key')
   await expect(start({ backupDir: '"s3://bucket"' })).rejects.toThrow('without quotes')

@@ -18,10 +18,12 @@ import { verifiedContent, withChecksum } from '../../src/backup/checksum.js'
 import { formatNamePrefix, groupBackupFiles, storeName } from '../../src/backup/file-names.js'
 import { locationProblem } from '../../src/backup/location-check.js'
 import { openTarget } from '../../src/backup/open-target.js'
+import { findOwnBackups } from '../../src/backup/own-backups.js'
 import { writeRestoreMarker } from '../../src/backup/restore-marker.js'
 import { parseS3Location } from '../../src/backup/s3/s3-location.js'
 import { loadS3Sdk } from '../../src/backup/s3/s3-sdk.js'
 import { STALL_TIMEOUT_MS } from '../../src/backup/stall-timeout.js'
+import { memberId } from '../../src/base/ids.js'
 import { openDatabase } from '../../src/cmd/etcdutl/backend/open-backend.js'
 import { statusOf } from '../../src/cmd/etcdutl/backend/status.js'
 import { runUtl } from '../../src/cmd/etcdutl/etcdutl-main.js'
@@ -510,5 +512,34 @@ test.each([
   await target.list(signal, undefined, onIncomplete)
   expect(onIncomplete).toHaveBeenCalled()
   target.close()
+  mock.close()
+})
+
+const SEARCHER = { own: { id: memberId(0xab1n), name: 'm', peerUrls: [] }, members: [] }
+
+test('the search for backups lasts as long as pages arrive', async () => {
+  vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] })
+  onTestFinished(() => void vi.useRealTimers())
+  let pages = 0
+  const mock = await mockServer((_request, response) => {
+    vi.advanceTimersByTime(20_000)
+    const page =
+      ++pages < 10
+        ? `<IsTruncated>true</IsTruncated><NextContinuationToken>${pages}</NextContinuationToken>`
+        : `<Contents><Key>${storeName('ab1', 0)}</Key></Contents>`
+    response.end(`<ListBucketResult>${page}</ListBucketResult>`)
+  })
+  const slow = `s3://saved?endpoint=${mock.endpoint}&region=auto`
+  expect(await findOwnBackups(slow, SEARCHER, signal)).toMatchObject({ kind: 'own' })
+  mock.close()
+})
+
+test('a missing bucket has no backups, but one that denies the listing may have some', async () => {
+  expect(await findOwnBackups(location.replace('saved', 'none'), SEARCHER, signal)).toBeUndefined()
+  const mock = await mockServer((_request, response) => {
+    response.writeHead(403).end('<Error><Code>AccessDenied</Code></Error>')
+  })
+  const denied = `s3://saved?endpoint=${mock.endpoint}&region=auto`
+  expect(await findOwnBackups(denied, SEARCHER, signal)).toMatchObject({ kind: 'unreadable' })
   mock.close()
 })

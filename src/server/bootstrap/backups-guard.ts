@@ -1,16 +1,54 @@
 import { resolve } from 'node:path'
 import { timeText } from '../../backup/file-names.js'
-import type { OwnBackups } from '../../backup/own-backups.js'
+import { findOwnBackups, type OwnBackups } from '../../backup/own-backups.js'
 import { positional, shellCommand } from '../../base/format/shell-word.js'
-import { clockRevision } from '../../base/revision-bump.js'
 import type { ServerConfig } from '../../config/server-config.js'
+import type { Clock } from '../../ports/clock.js'
+import type { Log } from '../../ports/log.js'
 import { memberPath } from '../recovery/data-location.js'
 import { type PlannedCluster, REPLACE_ADVICE } from './bootstrap-guard.js'
 
-/** Why a member must not bootstrap an empty cluster although it has backups, and what to do. */
-export function backupsProblem(
-  { path, isFile, isEncrypted, timeMs }: OwnBackups,
-  { membership, own }: Omit<PlannedCluster, 'token'>,
+const REFUSAL = 'refusing to bootstrap an empty cluster'
+
+interface GuardContext {
+  readonly config: Pick<ServerConfig, 'backups' | 'dataDir' | 'walDir'>
+  readonly clock: Pick<Clock, 'wallMs'>
+  readonly log: Log
+  /** `run` rejects at a shutdown. */
+  readonly startup: { run<Result>(work: () => Promise<Result>): Promise<Result> }
+}
+
+type Planned = Omit<PlannedCluster, 'token'>
+
+/**
+ * Why a member must not bootstrap an empty cluster, and what to do; undefined if `--backup-dir` is
+ * known to have no backups of it.
+ */
+export async function backupsProblem(
+  planned: Planned,
+  { clock, config, log, startup }: GuardContext,
+): Promise<string | undefined> {
+  const location = config.backups?.location
+  if (location === undefined) return undefined
+  log.info('checking --backup-dir for backups of this member')
+  const searcher = { own: planned.own, members: planned.membership.members() }
+  const ended = new AbortController()
+  const found = await startup
+    .run(() => findOwnBackups(location, searcher, ended.signal))
+    .finally(() => ended.abort())
+  if (found?.kind !== 'unreadable')
+    return found && refusalOf(found, planned, config, clock.wallMs())
+  return (
+    `${REFUSAL}: ${config.dataDir} has no data, and --backup-dir may have backups of this member, ` +
+    `but cannot be read: ${found.error}. Check that the data volume is mounted, correct the ` +
+    'location or its permissions, and start again. For a new cluster, you can also start once ' +
+    'without --backup-dir'
+  )
+}
+
+function refusalOf(
+  { kind, path, isEncrypted, timeMs }: OwnBackups,
+  { membership, own }: Planned,
   config: Pick<ServerConfig, 'dataDir' | 'walDir'>,
   nowMs: number,
 ): string {
@@ -25,7 +63,6 @@ export function backupsProblem(
     ['--initial-cluster', cluster.join(',')],
     // Keeps out members that still have the old data, or have bootstrapped without this one.
     members.length === 1 ? [] : ['--initial-cluster-token', `restored-${timeText(nowMs)}`],
-    isFile ? ['--bump-revision', String(clockRevision(nowMs)), '--mark-compacted'] : [],
     isEncrypted ? ['--identity-file', 'KEY-FILE'] : [],
   ]
   const command = shellCommand([
@@ -42,10 +79,13 @@ export function backupsProblem(
         `${REPLACE_ADVICE}. Otherwise, to restore the backups, stop all members, move their data ` +
         `directories away, run "${command}" for each member with its own --name, ` +
         '--initial-advertise-peer-urls and directories'
+  const whose =
+    kind === 'own' ? 'of this member' : 'that do not show whether they belong to this member'
   return (
-    `refusing to bootstrap an empty cluster: ${dataDir} has no data, but --backup-dir has ` +
-    `backups of this member, with a snapshot from ${new Date(timeMs).toISOString()}. Check that ` +
-    `the data volume is mounted. ${restore}, move the old backups away, and start again. To ` +
-    'start an empty cluster instead, move the backups away or set --backup-dir to an empty location'
+    `${REFUSAL}: ${dataDir} has no data, but --backup-dir has backups ${whose}, with a snapshot ` +
+    `from ${new Date(timeMs).toISOString()}. Check that the data volume is mounted. ${restore}, ` +
+    'move the old backups away, and start again. To start an empty cluster instead, ' +
+    (kind === 'own' ? 'move the backups away or ' : 'or if they belong to another cluster, ') +
+    'set --backup-dir to an empty location'
   )
 }

@@ -2,15 +2,12 @@
 
 import { join } from 'node:path'
 import type { Metrics } from '../../api/ops/metrics.js'
-import { findOwnBackups } from '../../backup/own-backups.js'
 import { idToHex } from '../../base/ids.js'
 import type { MemoryBudget } from '../../base/scheduling/memory-budget.js'
 import type { ServerConfig } from '../../config/server-config.js'
 import { dnsResolver } from '../../config/urls/resolve-host.js'
 import { urlTexts } from '../../config/urls/server-url.js'
 import type { AuthObserver } from '../../core/auth/v3-auth-state.js'
-import type { ClusterMember } from '../../core/membership/cluster-member.js'
-import type { Membership } from '../../core/membership/membership.js'
 import type { HashSeed } from '../../core/mvcc/key-index/slot-table.js'
 import type { PeerCaller } from '../../join/peer-callers.js'
 import type { Joining, JoiningStart } from '../../join/start-by-joining.js'
@@ -178,18 +175,6 @@ export async function beginJoining(context: StartupContext, start: JoiningStart)
   })
 }
 
-/** Why the member's backups forbid it to bootstrap a cluster; undefined if it has none. */
-async function problemOfBackups(
-  { clock, config, log, startup }: StartupContext,
-  membership: Membership,
-  own: ClusterMember,
-): Promise<string | undefined> {
-  const location = config.backups?.location
-  if (location === undefined) return undefined
-  const found = await startup.run(() => findOwnBackups(location, own, log))
-  return found && backupsProblem(found, { membership, own }, config, clock.wallMs())
-}
-
 /** Restarts from `known`, the result of recovery, or else bootstraps or joins a cluster. */
 export function decideStart(
   context: StartupContext,
@@ -204,7 +189,7 @@ export function decideStart(
       publishBootstrapStatus: context.publishBootstrapStatus,
       peerCallers: context.peerCallers,
       beginJoining: (start) => beginJoining(context, start),
-      backupsProblem: (membership, own) => problemOfBackups(context, membership, own),
+      backupsProblem: (membership, own) => backupsProblem({ membership, own }, context),
       disk: nodeDisk,
       walOptions,
       snapshots,

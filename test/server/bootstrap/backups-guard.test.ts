@@ -1,7 +1,16 @@
 // Goal: a member without data does not bootstrap an empty cluster beside its own backups, and starts
 // in all other cases. Method: in-process members; the advice of the error is followed as written.
-import { mkdirSync, mkdtempSync, readdirSync, renameSync, rmSync, writeFileSync } from 'node:fs'
+import {
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  renameSync,
+  rmSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs'
 import { join } from 'node:path'
+import { generateX25519Identity, identityToRecipient } from 'age-encryption'
 import { afterAll, afterEach, expect, test } from 'vitest'
 import { groupBackupFiles } from '../../../src/backup/file-names.js'
 import { Etcd, type EtcdOptions } from '../../../src/server/etcd.js'
@@ -18,6 +27,7 @@ const running: Etcd[] = []
 const stopAll = () => Promise.all(running.splice(0).map((etcd) => etcd.stop()))
 afterEach(stopAll)
 
+const RECIPIENT = await identityToRecipient(await generateX25519Identity())
 const REFUSAL = 'refusing to bootstrap an empty cluster'
 
 async function start(options: EtcdOptions): Promise<Etcd> {
@@ -92,14 +102,35 @@ test('backups under another member id count if the name and the peer URL match',
   expect(await failureOf({ ...other.optionsOf(0), backupDir: optionsOf(0).backupDir })).toBe('')
 })
 
-test('an unreadable location does not block a first start', async () => {
+test.each([
+  ['encrypted', { backupEncryptionRecipients: [RECIPIENT] }],
+  ['without a WAL archive', { backupLogInterval: '0s' }],
+])('backups under another member id count if they are %s', async (_, options) => {
+  const { optionsOf, backedUp, wipe } = await clusterOf(1, () => options)
+  await start({ ...optionsOf(0), initialClusterToken: 'restored' })
+  await backedUp(1)
+  await stopAll()
+  wipe(0)
+  expect(await failureOf(optionsOf(0))).toMatch(/do not show whether they belong.*empty location/)
+})
+
+test('a location that cannot be read blocks a first start, and a missing one does not', async () => {
   const { optionsOf, backupDir } = await clusterOf(1)
-  writeFileSync(join(backupDir, 'file'), '')
-  expect(await failureOf({ ...optionsOf(0), backupDir: join(backupDir, 'file', 'below') })).toBe('')
+  const [loop, file] = [join(backupDir, 'loop'), join(backupDir, 'file')]
+  symlinkSync(loop, loop)
+  writeFileSync(file, '')
+  const unreadable = { ...optionsOf(0), backupDir: loop }
+  expect(await failureOf(unreadable)).toMatch(/cannot be read: ELOOP.*without --backup-dir/)
+  expect(await failureOf({ ...optionsOf(0), backupDir: join(file, 'below') })).toBe('')
+  await stopAll()
+  expect(await failureOf(unreadable)).toBe('')
 })
 
 test('a late initial member starts, and a cluster without data is restored as advised', async () => {
-  const { optionsOf, backedUp, wipe, urls } = await clusterOf(3)
+  // Without a WAL archive, only the ids in the file names show whose the backups are.
+  const { optionsOf, backedUp, wipe, urls } = await clusterOf(3, () => ({
+    backupLogInterval: '0s',
+  }))
   const [first] = await Promise.all([0, 1].map((at) => start(optionsOf(at))))
   await first?.client().put('k', 'v')
   await backedUp(2)
