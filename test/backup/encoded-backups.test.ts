@@ -251,7 +251,7 @@ test('rescue reads an encrypted backup', async () => {
   expect(rescued).toMatchObject({ code: 0, error: '' })
 })
 
-test('a new member does not start with an invalid recipient or a quoted URL', async () => {
+test('a new member does not start with an invalid recipient or an unknown URL scheme', async () => {
   const withKey = (key: string) =>
     start({
       dataDir: `${dataDir}-new`,
@@ -260,7 +260,7 @@ test('a new member does not start with an invalid recipient or a quoted URL', as
     })
   await expect(withKey('age1typo')).rejects.toThrow('recipient 2 is not a valid age public key')
   await expect(withKey(oldKey.identity)).rejects.toThrow('never give a member the secret key')
-  await expect(start({ backupDir: '"s3://bucket"' })).rejects.toThrow('without quotes')
+  await expect(start({ backupDir: 'gs://bucket' })).rejects.toThrow('must be a directory or s3://')
 })
 
 test.each([
