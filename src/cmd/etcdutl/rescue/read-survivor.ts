@@ -6,6 +6,7 @@ import { readMembershipTree } from '../../../core/membership/membership-tree.js'
 import { V2Store } from '../../../core/v2store/store.js'
 import { nodeDisk } from '../../../platform/fs/disk.js'
 import { savedHistoryId } from '../../../server/bootstrap/saved-history-id.js'
+import { readDataLoss } from '../../../server/datadir/data-loss-marker.js'
 import { importSource } from '../../../server/datadir/etcd-database-file.js'
 import { DIVERGENCE_MARKER, readRollback } from '../../../server/datadir/rollback-marker.js'
 import {
@@ -127,6 +128,8 @@ export async function readSurvivor(paths: DataPaths, access: StoreAccess): Promi
     onDamage(`the WAL ends at entry ${lastIndex}, before the backend`)
   if ((readRollback(location).rollbackIndex ?? 0) > lastIndex)
     onDamage(`the WAL was rolled back to entry ${lastIndex}, and lacks acknowledged entries`)
+  if (readDataLoss(location) !== undefined)
+    onDamage('the member lost its data and has not caught up, so it lacks acknowledged entries')
   if (nodeDisk.stat(memberPath(location, DIVERGENCE_MARKER)) !== undefined)
     onDamage("the Raft log differs from a leader's, so the member does not start")
   // A later leader has replaced the uncommitted entries of a WAL that does not reach its term.
