@@ -97,6 +97,8 @@ export class EmptyMember {
     if (count > this.#otherVoters.length / 2) this.#reporters = undefined
     const leader = this.#staleLeader
     if (from !== this.#successor || leader?.term !== raft.term || reported !== raft.term) return
+    // A delayed response to an earlier query must not repeat the request.
+    if (this.#ticksUntilQuery > raft.config.electionTicks) return
     this.#ticksUntilQuery = TRANSFER_RETRY_TIMEOUTS * raft.config.electionTicks
     raft.logger.info(
       () =>

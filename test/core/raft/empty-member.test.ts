@@ -73,6 +73,7 @@ test('a leader that remembers its lost entries is asked to hand over to a voter 
   expect([receive('MsgHeartbeat', 2n, 4, 9), receive('MsgApp', 2n, 4)]).toEqual([[], []])
   expect(tick(ELECTION_TICKS)).toEqual(['MsgPreVote 1>3 1', 'MsgPreVote 1>4 1'])
   expect(receive('MsgPreVoteResp', 4n, 4)).toEqual(['MsgTransferLeader 4>2 4'])
+  expect(receive('MsgPreVoteResp', 4n, 4)).toEqual([])
   expect(tick(5 * ELECTION_TICKS)).toEqual([])
   expect(receive('MsgHeartbeat', 4n, 5)).toEqual(['MsgHeartbeatResp 1>4 5'])
 })

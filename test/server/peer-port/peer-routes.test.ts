@@ -1,5 +1,6 @@
-// Goal: the peer port blames the caller only for a body that cannot be decoded. Method: requests
-// over loopback, with a mock member that throws whenever it is used.
+// Goal: the peer port blames the caller only for a body that cannot be decoded, and serves no
+// half-replayed member list. Method: requests over loopback,
+// with a mock member that throws whenever it is used.
 import { once } from 'node:events'
 import { createServer, type IncomingMessage, request } from 'node:http'
 import type { AddressInfo } from 'node:net'
@@ -23,14 +24,14 @@ const BROKEN_MEMBER = {
   },
 } as Member
 
-async function send(path: string, body: string) {
+async function send(path: string, body: string, member = BROKEN_MEMBER) {
   const log = new KeptLog()
-  const routes = new PeerRoutes(optionsWith({ member: BROKEN_MEMBER, log, forcedRemovals: '' }))
+  const routes = new PeerRoutes(optionsWith({ member, log, forcedRemovals: '' }))
   const server = createServer((incoming, response) => routes.handle(incoming, response))
   await once(server.listen(0, '127.0.0.1'), 'listening')
   onTestFinished(() => server.close().closeAllConnections())
   const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}${path}`
-  const method = path === HASH_PATH ? 'GET' : 'POST'
+  const method = path.startsWith('/members') ? 'GET' : 'POST'
   const sent = request(url, { method, agent: false, headers: { 'content-length': body.length } })
   const status = await once(sent.end(body), 'response').then(
     ([response]) => (response as IncomingMessage).resume().statusCode,
@@ -59,4 +60,16 @@ test.each([
 ])('%s logs a failure of the member itself', async (path, body) => {
   const logged = ['failed to respond to a peer']
   expect(await send(path, body)).toEqual({ status: 'closed', logged })
+})
+
+test.each([
+  [8, [], 503],
+  [8, ['http://a:2379'], 200],
+  [9, [], 200],
+])('at entry %i of 9, a list with the client URLs %j gets status %i', async (appliedIndex, clientUrls, status) => {
+  const listed = { id: memberId(2n), name: 'a', peerUrls: [], clientUrls, isLearner: false }
+  const membership = { members: () => [listed] }
+  const state = { appliedIndex, committedIndex: 9, membership }
+  const member = Object.assign(Object.create(BROKEN_MEMBER), state)
+  expect(await send('/members', '', member)).toEqual({ status, logged: [] })
 })
