@@ -27,7 +27,7 @@ import { V2ProxyMetrics } from './v2-proxy-metrics.js'
 const CONFIG_PATH = '/v2/config/local/proxy'
 const METRICS_PATH = '/metrics'
 const NOT_FOUND = '404 page not found'
-const V3_NOT_FOUND = `${NOT_FOUND}: the v2 proxy does not forward the v3 API; use a member or "etcd gateway"`
+const V3_NOT_FOUND = `${NOT_FOUND}: a v2 proxy has no v3 API; use a member or "etcd gateway"`
 
 /** The proxy presents a member's certificate, which must open nothing but the v2 API. */
 const isForwarded = (path: string): boolean => /^\/v2(?:\/|$)/.test(path) || isProbePath(path)

@@ -12,7 +12,7 @@ import { codeOf } from './code-of.js'
 
 /** Flags by the test file that shows their effect, below `test/`. */
 const SHOWN_IN: Readonly<Record<string, string>> = {
-  'api/v3/auth/login-throttle': 'auth-failure-delay',
+  'platform/passwords/login-throttle': 'auth-failure-delay',
   'suites/interop/startup/runtime-tuning': 'runtime-tuning',
   'backup/encoded-backups': 'backup-compression backup-encryption-recipients',
   'backup/point-in-time': 'backup-retention',
