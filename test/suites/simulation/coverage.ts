@@ -35,6 +35,19 @@ const withEverySocketFault = (seed: number): TransportOptions => ({
   },
 })
 
+/** A disk is lost only while no member is corrupt or being replaced, so it needs runs of its own. */
+const DISK_LOSS = {
+  'lost-disk': 20,
+  'add-learner': 0,
+  'replace-member': 0,
+  'bad-snapshot': 0,
+  'bit-flip': 0,
+  'garbage-sector': 0,
+  'misdirected-write': 0,
+  'damaged-store': 0,
+  'damaged-segment': 0,
+} as const
+
 /** Options with every fault enabled and frequent, varied by the seed. */
 export function everything(seed: number): SimulationOptions {
   const options = swarm(seed)
@@ -74,6 +87,7 @@ export function everything(seed: number): SimulationOptions {
       'replace-member': 6,
       defragment: 6,
       'disarm-alarm': 6,
+      ...(seed % 8 === 6 ? DISK_LOSS : { 'lost-disk': 0 }),
     },
     network: {
       delayMeanUs: 1000,

@@ -5,13 +5,16 @@ import { RaftLog } from '../../../../src/core/raft/raft-log.js'
 import type { RaftMessage } from '../../../../src/core/raft/raw-node.js'
 import { DataLossGuard } from '../../../../src/member/raft/data-loss-guard.js'
 import { ConfChange } from '../../../../src/wire/raftpb.js'
+import type { SimulationOptions } from '../options.js'
 import type { KnownBug } from './known-bug.js'
 import { changingReady, replaced, shaped, withMessages } from './tools.js'
 
-const LOST_DISKS = shaped(
-  { 'lost-disk': 6, 'isolate-leader': 6, crash: 6, partition: 3 },
-  { put: 20 },
-)
+const LOST_DISKS = (options: SimulationOptions): SimulationOptions => ({
+  ...shaped({ 'lost-disk': 12, 'isolate-leader': 6, crash: 3, partition: 3 }, { put: 20 })(options),
+  faultMeanMs: 300,
+  safetySeconds: 40,
+  thinkMeanMs: 100,
+})
 
 /** Elections, commitment, proposals and membership. */
 export const CONSENSUS_BUGS: readonly KnownBug[] = [
