@@ -2,8 +2,8 @@ import { goDuration } from '../base/format/go-duration.js'
 import { setTimeout } from '../platform/timers.js'
 
 /**
- * The S3 SDK's socket timeout must fire first, because the SDK then retries the request. Node.js can
- * take twice that timeout to notice a stalled write.
+ * The S3 SDK's socket timeout must fire first, because the SDK then retries the request. Node.js
+ * can take twice that timeout to notice a stalled write.
  */
 export const STALL_TIMEOUT_MS = 70_000
 

@@ -102,8 +102,9 @@ export interface SubCommandListener {
 }
 
 /**
- * Why a subcommand must not start with variables for a member's client port, which it does not read.
- * On a loopback address it starts, because a sidecar often shares the environment of its member.
+ * Why a subcommand must not start with variables for a member's client port, which it does not
+ * read. On a loopback address it starts, because a sidecar often shares the environment of its
+ * member.
  */
 export function subCommandProblem(
   { command, address, provides }: SubCommandListener,

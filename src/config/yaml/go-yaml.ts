@@ -198,8 +198,8 @@ export function parseGoYaml(text: string, isNeeded: IsNeeded = () => true): Yaml
 }
 
 /**
- * The values in the lines that `parseGoYaml` has skipped. etcd accepts any text there, so errors are
- * ignored, and each top-level key is read by itself.
+ * The values in the lines that `parseGoYaml` has skipped. etcd accepts any text there, so errors
+ * are ignored, and each top-level key is read by itself.
  */
 export function readSkipped(text: string): readonly YamlEntry[] {
   const yaml = requireLater('yaml') as typeof Yaml

@@ -39,9 +39,9 @@ export async function backupsProblem(
   if (found?.kind !== 'unreadable')
     return found && refusalOf(found, planned, config, clock.wallMs())
   return (
-    `${REFUSAL}: ${config.dataDir} has no data, and --backup-dir may have backups of this member, ` +
-    `but cannot be read: ${found.error}. Check that the data volume is mounted, correct the ` +
-    'location or its permissions, and start again. For a new cluster, you can also start once ' +
+    `${REFUSAL}: ${config.dataDir} has no data, and --backup-dir may have backups of this ` +
+    `member, but cannot be read: ${found.error}. Check that the data volume is mounted, correct ` +
+    'the location or its permissions, and start again. For a new cluster, you can also start once ' +
     'without --backup-dir'
   )
 }

@@ -15,7 +15,9 @@ const RECORD = /^origin ([0-9a-f]{1,16}) (\S+)\n/
 export const encodeOrigin = ({ clusterId: id, history }: SnapshotOrigin): Uint8Array =>
   bytesFromLatin1(`origin ${idToHex(id)} ${history}\n`)
 
-/** Undefined if etcd or a release before 2.1.0 saved the file, or another program has changed it. */
+/**
+ * Undefined if etcd or a release before 2.1.0 saved the file, or another program has changed it.
+ */
 export function originOfDatabase(file: BoltFile): SnapshotOrigin | undefined {
   const [, id, history] = RECORD.exec(latin1FromBytes(file.annotation())) ?? []
   return history === undefined ? undefined : { clusterId: clusterId(BigInt(`0x${id}`)), history }

@@ -9,7 +9,9 @@ export interface IndexRange {
   readonly to: number
 }
 
-/** A saved snapshot counts only if it is newer than the snapshot files and the entries after them. */
+/**
+ * A saved snapshot counts only if it is newer than the snapshot files and the entries after them.
+ */
 function newestSnapshot(
   survivors: readonly Survivor[],
   backups: readonly BackendCopy[],

@@ -68,8 +68,8 @@ export async function savedContent(
 
 /**
  * The v2 data in a file that another program has written. etcd carries it along unchanged while it
- * applies entries. Its `etcdutl hashkv` and `bbolt compact` rewrite a snapshot without applying any,
- * and leave no valid SHA-256. Throws if the file may be of either kind.
+ * applies entries. Its `etcdutl hashkv` and `bbolt compact` rewrite a snapshot without applying
+ * any, and leave no valid SHA-256. Throws if the file may be of either kind.
  */
 function v2StateOfChangedFile(
   file: BoltFile,
