@@ -20,5 +20,5 @@ go build -C go-reads -o "$directory/go-reads" . || code=$?
 go build -C go-verifies -o "$directory/go-verifies" . || code=$?
 # `go tool pprof` would compile the standard library again, without the flags above.
 go build -o "$directory/pprof" cmd/pprof || code=$?
-../../tools/ci/install-go-tools.sh "$directory" || code=$?
+../../../tools/ci/install-go-tools.sh "$directory" || code=$?
 exit "$code"

@@ -41,8 +41,8 @@ export async function backupsProblem(
   return (
     `${REFUSAL}: ${config.dataDir} has no data, and --backup-dir may have backups of this ` +
     `member, but cannot be read: ${found.error}. Check that the data volume is mounted, correct ` +
-    'the location or its permissions, and start again. For a new cluster, you can also start once ' +
-    'without --backup-dir'
+    'the location or its permissions, and start again. For a new cluster, you can also start ' +
+    'once without --backup-dir'
   )
 }
 
