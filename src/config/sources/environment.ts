@@ -120,7 +120,6 @@ function isReplaced(settings: Settings, flag: FlagDefinition, environment: Envir
 
 /** The root password, as etcd container images accept it. The server reads these elsewhere. */
 const PASSWORD_VARIABLES = ['ETCD_ROOT_PASSWORD', 'ETCD_ROOT_PASSWORD_FILE']
-const isSecret = (variable: string): boolean => /PASSWORD|SECRET/.test(variable)
 
 /** The variables that Kubernetes sets in each pod for each Service of its namespace. */
 const SERVICE_LINK =
@@ -141,7 +140,8 @@ function unknownVariables(environment: Environment, known: ReadonlySet<string>):
     const flag = flagsInNameOrder.find(({ name }) => environmentName(name) === variable)
     const newer = flag === undefined ? undefined : successorOf(flag)
     const fields = {
-      'environment-variable': isSecret(variable) ? variable : `${variable}=${text}`,
+      // Only the flags of old etcd versions are known to hold no password.
+      'environment-variable': `${variable}=${flag === undefined ? '***' : text}`,
       ...(newer === undefined ? {} : { 'replaced-by': environmentName(newer.name) }),
     }
     notices.push(notice('warn', 'unrecognized environment variable', fields))

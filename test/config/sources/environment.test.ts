@@ -92,7 +92,7 @@ test('an unknown variable with our prefix is a warning, others are ignored', () 
   expect(warnings[0]).toEqual({
     level: 'warn',
     message: 'unrecognized environment variable',
-    fields: { 'environment-variable': 'ETCD_FOO=b' },
+    fields: { 'environment-variable': 'ETCD_FOO=***' },
   })
   expect(warnings.filter((n) => n.message.startsWith('unrecognized'))).toHaveLength(1)
 })
@@ -108,14 +108,14 @@ test('the variables that Kubernetes sets for a Service cause no warning', () => 
   const notices = outcome.kind === 'run' ? outcome.notices : []
   const unknown = notices.filter(({ message }) => message.startsWith('unrecognized'))
   expect(unknown.map(({ fields }) => fields)).toEqual(
-    mistakes.map((name) => ({ 'environment-variable': `${name}=1` })),
+    mistakes.map((name) => ({ 'environment-variable': `${name}=***` })),
   )
 })
 
 test('no warning shows a password', () => {
-  const outcome = given([], { ETCD_ROOT_PASSWORD: 'hunter2', ETCD_OTHER_PASSWORD: 'hunter2' })
+  const outcome = given([], { ETCD_ROOT_PASSWORD: 'hunter2', ETCD_USER: 'root:hunter2' })
   expect(JSON.stringify(outcome)).not.toContain('hunter2')
-  expect(JSON.stringify(outcome)).toContain('"ETCD_OTHER_PASSWORD"')
+  expect(JSON.stringify(outcome)).toContain('"ETCD_USER=***"')
 })
 
 test.each([
