@@ -1,6 +1,7 @@
 import { invariant } from '../../base/invariant.js'
 import { MIN_CLUSTER_VERSION, SERVER_VERSION } from '../../base/version.js'
 import {
+  compareVersions,
   decideClusterVersion,
   parseVersion,
   type Version,
@@ -18,7 +19,10 @@ export function decideVersion(
   others: readonly OtherServer[],
 ): Version | undefined {
   const { downgrade, version: current } = membership
-  if (downgrade.isEnabled && current !== undefined) return nextDowngradeVersion(membership, others)
+  const target = downgrade.isEnabled ? parseVersion(downgrade.targetVersion) : undefined
+  // A restored cluster keeps its downgrade, but starts at the minimum version if a member is down.
+  if (target !== undefined && current !== undefined && compareVersions(current, target) >= 0)
+    return nextDowngradeVersion(membership, others)
   const [own, minimum] = [SERVER_VERSION, MIN_CLUSTER_VERSION].map(parseVersion)
   invariant(own !== undefined && minimum !== undefined, 'the built-in versions can be parsed')
   const decided = decideClusterVersion([own, ...others.map(({ version }) => version)])
