@@ -26,12 +26,12 @@ function holdsData(disk: Disk, directory: string): boolean {
 }
 
 /**
- * Throws if a member would create an empty cluster although member data exists one level deeper.
- * A member of an existing cluster gets its data from the others, so it only warns.
+ * Warns if a member starts without data although member data exists one level deeper. Throws
+ * instead with `--force-new-cluster`, which needs existing data.
  */
 export function checkForMisplacedData(
   disk: Disk,
-  { dataDir, walDir, forceNewCluster, initialClusterState, join: joining }: ServerConfig,
+  { dataDir, walDir, forceNewCluster }: ServerConfig,
   log: Pick<Log, 'warn'>,
 ): void {
   if ([join(dataDir, 'member'), walDir].some((path) => disk.stat(path) !== undefined)) return
@@ -40,8 +40,6 @@ export function checkForMisplacedData(
   const problem = `data directory ${dataDir} has no member data, but ${found.join(', ')} has`
   const remedy = 'point --data-dir at that directory, or move its member subdirectory up'
   if (forceNewCluster) throw new Error(`${problem}: ${remedy}`)
-  if (initialClusterState === 'new' || joining?.hasFounders === true)
-    throw new Error(`${problem}: ${remedy}. For a new, empty member, choose another --data-dir`)
   const advice = `stop this member and move ${join(dataDir, 'member')} away; then ${remedy}`
   log.warn(`${problem}; starting a new member`, { advice })
 }

@@ -25,10 +25,7 @@ test('member data in a subdirectory is reported with its path', () => {
   mkdirSync(join(directory, 'm1/backup/member/snap'), { recursive: true })
   const problem = `data directory ${directory}/m1 has no member data, but ${directory}/m1/backup has`
   expect(() => check('m1', '--force-new-cluster')).toThrow(`${problem}: point --data-dir at`)
-  expect(() => check('m1')).toThrow('For a new, empty member, choose another --data-dir')
-  expect(check('m1', '--initial-cluster-state=existing')).toEqual([
-    `${problem}; starting a new member`,
-  ])
+  expect(check('m1')).toEqual([`${problem}; starting a new member`])
   mkdirSync(join(directory, 'm1/member/snap'), { recursive: true })
   expect(check('m1', '--force-new-cluster')).toEqual([])
   mkdirSync(join(directory, 'm2/lost+found'), { recursive: true })
