@@ -16,6 +16,9 @@ const NAME_LENGTH_MAX = 128
 /** Wrong passwords remembered per user and address. Beyond this, the oldest is evicted. */
 const WRONG_MAX = 8
 
+/** Passwords per user and address that wait for their check. Beyond this, the oldest is evicted. */
+const WAITING_MAX = 64
+
 /** A submitted password, and the hash that it is checked against ('' for an unknown user). */
 export interface Attempt {
   readonly password: string
@@ -25,6 +28,8 @@ export interface Attempt {
 interface FailureRecord {
   /** Digests of recent wrong passwords. */
   readonly wrong: string[]
+  /** When each waiting password may be checked, by its digest. */
+  readonly slots: Map<string, number>
   failures: number
   lastMs: number
   /** Earliest time of the next password check. */
@@ -81,19 +86,27 @@ export class LoginThrottle {
     return record.failures >= FREE_FAILURES
   }
 
-  /** How long an attempt that arrives now must wait, ms; `undefined` if it is rejected. */
-  waitMs(user: string, address: string): number | undefined {
+  /**
+   * How long an attempt that arrives now must wait, ms; `undefined` if it is rejected. Attempts
+   * with one password are one guess and wait together, because each v2 request is a login.
+   */
+  waitMs(user: string, address: string, attempt: Attempt): number | undefined {
     const record = this.#records.get(keyOf(user, address))
     const nowMs = this.#nowMs()
     if (record === undefined || nowMs - record.lastMs > EXPIRY_MS) return 0
     const doubled = record.failures - FREE_FAILURES
     if (doubled < 0) return 0
-    const waitMs = Math.max(0, record.nextMs - nowMs)
+    const digest = digestOf(attempt)
+    const slotMs = record.slots.get(digest)
+    const waitMs = Math.max(0, (slotMs ?? record.nextMs) - nowMs)
     if (waitMs > WAIT_MS_MAX) {
       this.counts.refused++
       return undefined
     }
     if (waitMs > 0) this.counts.delayed++
+    if (slotMs !== undefined) return waitMs
+    const [oldest = ''] = record.slots.keys()
+    if (record.slots.set(digest, nowMs + waitMs).size > WAITING_MAX) record.slots.delete(oldest)
     record.nextMs = nowMs + waitMs + Math.min(DELAY_MS_MAX, this.#firstMs * 2 ** doubled)
     return waitMs
   }
@@ -106,8 +119,11 @@ export class LoginThrottle {
     const nowMs = this.#nowMs()
     const known = this.#records.get(key)
     const isFresh = known !== undefined && nowMs - known.lastMs <= EXPIRY_MS
-    const record = isFresh ? known : { wrong: [], failures: 0, lastMs: 0, nextMs: 0 }
+    const record: FailureRecord = isFresh
+      ? known
+      : { wrong: [], slots: new Map(), failures: 0, lastMs: 0, nextMs: 0 }
     const digest = digestOf(attempt)
+    record.slots.delete(digest)
     // Concurrent logins with one outdated password are one guess.
     if (record.wrong.includes(digest)) return
     if (record.wrong.push(digest) > WRONG_MAX) record.wrong.shift()

@@ -39,9 +39,9 @@ export type LoginClient = WaitingCaller & Readonly<{ remoteAddress: string }>
 /** Called with `AUTH_FAILED` or another error, or with `undefined` if the password is correct. */
 export type PasswordChecked = (refusal: ErrorCode | undefined) => void
 
-const attemptOf = ({ password }: Login, { passwordHash = '' }: Account): Attempt => ({
+const attemptOf = ({ password }: Login, account: Account | undefined): Attempt => ({
   password,
-  passwordHash,
+  passwordHash: account?.passwordHash ?? '',
 })
 
 /**
@@ -58,14 +58,12 @@ export function verifyPassword(
   const { name } = login
   const { remoteAddress } = client
   const account = login.account()
-  if (
-    typeof account !== 'string' &&
-    logins.isKnownWrong(name, remoteAddress, attemptOf(login, account))
-  ) {
+  const attempt = attemptOf(login, typeof account === 'string' ? undefined : account)
+  if (typeof account !== 'string' && logins.isKnownWrong(name, remoteAddress, attempt)) {
     done('AUTH_FAILED')
     return
   }
-  const waitMs = logins.waitMs(name, remoteAddress)
+  const waitMs = logins.waitMs(name, remoteAddress, attempt)
   const proceed = (): void => {
     if (client.isCancelled === true) done('CANCELED')
     else checkAndRecord(context, login, client, done)

@@ -11,10 +11,10 @@ function start(firstMs = 100) {
   const logins = new LoginThrottle(firstMs, () => state.nowMs)
   /** Waits for the imposed delay, then tries a wrong password. */
   const guess = (address = '10.0.0.1:1'): number | undefined => {
-    const waitMs = logins.waitMs('ann', address)
+    const attempt = { ...GUESS, password: `${state.guesses++}` }
+    const waitMs = logins.waitMs('ann', address, attempt)
     state.nowMs += waitMs ?? 0
-    if (waitMs !== undefined)
-      logins.failed('ann', address, { ...GUESS, password: `${state.guesses++}` })
+    if (waitMs !== undefined) logins.failed('ann', address, attempt)
     return waitMs
   }
   return { state, logins, guess }
@@ -35,8 +35,8 @@ test('concurrent failures with one password count as one guess', () => {
 test('the delay is per user and address, and resets after a success or ten idle minutes', () => {
   const { state, logins, guess } = start()
   for (let at = 0; at < 7; at++) guess()
-  expect(logins.waitMs('ann', '10.0.0.2:1')).toBe(0)
-  expect(logins.waitMs('bob', '10.0.0.1:1')).toBe(0)
+  expect(logins.waitMs('ann', '10.0.0.2:1', GUESS)).toBe(0)
+  expect(logins.waitMs('bob', '10.0.0.1:1', GUESS)).toBe(0)
   state.nowMs += 600_001
   expect(guess()).toBe(0)
   for (let at = 0; at < 7; at++) guess()
@@ -47,15 +47,25 @@ test('the delay is per user and address, and resets after a success or ten idle 
 test('concurrent attempts are serialized, and excess attempts are rejected', () => {
   const { logins, guess } = start(5000)
   for (let at = 0; at < 5; at++) guess()
-  const waits = Array.from({ length: 8 }, () => logins.waitMs('ann', '10.0.0.1:1'))
+  const waits = Array.from({ length: 8 }, (_, at) =>
+    logins.waitMs('ann', '10.0.0.1:1', { ...GUESS, password: `new ${at}` }),
+  )
   expect(waits).toEqual([5000, 10_000, 15_000, 20_000, 25_000, 30_000, undefined, undefined])
   expect(logins.counts).toEqual({ success: 0, failure: 5, refused: 2, delayed: 6 })
+})
+
+test('concurrent attempts with one password wait together', () => {
+  const { logins, guess } = start(5000)
+  for (let at = 0; at < 5; at++) guess()
+  const waits = Array.from({ length: 60 }, () => logins.waitMs('ann', '10.0.0.1:1', GUESS))
+  expect(new Set(waits)).toEqual(new Set([5000]))
+  expect(guess()).toBe(10_000)
 })
 
 test('tracks nothing with --auth-failure-delay=0s, and otherwise a bounded number of clients', () => {
   const { logins } = start(configWith('--auth-failure-delay=0s').authFailureDelayMs)
   for (let at = 0; at < 9; at++) logins.failed('ann', '10.0.0.1:1', GUESS)
-  expect([logins.waitMs('ann', '10.0.0.1:1'), logins.trackedCount]).toEqual([0, 0])
+  expect([logins.waitMs('ann', '10.0.0.1:1', GUESS), logins.trackedCount]).toEqual([0, 0])
   const many = start().logins
   for (let at = 0; at < TRACKED_MAX + 5; at++) many.failed(`user ${at}`, '10.0.0.1:1', GUESS)
   expect(many.trackedCount).toBe(TRACKED_MAX)
