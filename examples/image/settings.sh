@@ -35,6 +35,7 @@ file_setting() (
 # starts_member ARGUMENT...: false for subcommands, --help, --version and --check-config.
 starts_member() {
   case ${1:--} in [!-]*) return 1 ;; esac
-  [ -z "$(setting 'ETCD_\(H\|HELP\)')" ] && [ "$(setting ETCD_VERSION)" != true ] &&
-    [ "$(setting ETCD_CHECK_CONFIG)" != true ]
+  [ -z "$(setting 'ETCD_\(H\|HELP\)')" ] && [ "$(setting ETCD_VERSION)" != true ] || return 1
+  # etcd has no variable for this flag.
+  case " $* " in *-check-config\ * | *-check-config=true\ *) return 1 ;; esac
 }

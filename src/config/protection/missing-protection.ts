@@ -49,13 +49,14 @@ function droppedProblem(request: ProtectionRequest, settings: Settings): string 
     if (side === undefined || !hasCertificate(settings, side)) return undefined
   }
   const effect = 'which would leave the member unprotected'
+  const unset = source === 'variable' ? 'unset it if it is for another program, or else ' : ''
   if (settings.source !== 'file')
-    return `has no effect, ${effect}: rename it to ${variable}, or unset it`
+    return `has no effect, ${effect}: ${unset}rename it to ${variable}`
   const path = yamlPath(flag) ?? []
   const [key, section] = [...path].reverse()
   const place = `${key} ${section === undefined ? 'at the top level' : `under ${section}`}`
   if (source !== 'key')
-    return `has no effect with --config-file, ${effect}: write it in that file as ${place}`
+    return `has no effect with --config-file, ${effect}: ${unset}write it in that file as ${place}`
   return name.toLowerCase() === path.join('.')
     ? `has no effect, ${effect}: write each key and section once, in the file's first YAML document`
     : `has no effect, ${effect}: write it as ${place}`

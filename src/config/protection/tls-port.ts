@@ -52,8 +52,8 @@ export function portProblem(need: TlsNeed, port: TlsPort): string | undefined {
   // A single member has the default peer URL, whatever its peer flags say.
   if (side === 'peer' && !hasTls && exposed === undefined) return undefined
   const noTls = `needs TLS, but --${exposed ?? plain[0]?.[0]} has no https URL: add one, ${REMOVE}`
-  if (need === 'encryption')
-    return exposed === undefined || port.dialsWithCertificate ? undefined : noTls
+  const hasOtherUse = port.dialsWithCertificate || port.hasSecureMetrics
+  if (need === 'encryption') return exposed === undefined || hasOtherUse ? undefined : noTls
   if (port.isAuto) {
     return (
       `has no effect with ${prefix}auto-tls, which checks no certificates: set ` +

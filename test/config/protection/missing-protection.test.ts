@@ -98,7 +98,10 @@ test.each([
   ['--config-file=c.yml -ca-file=a', /^--ca-file has no effect.*as trusted-ca-file under client-/],
   ['--config-file=c.yml ETCD_AUTO_TLS="yes"', /^ETCD_AUTO_TLS has no effect with --config-file/],
   ['--config-file=backups.yml ETCD_BACKUP_ENCRYPTION_RECIPIENTS=age1a', /^ETCD_BACKUP_ENCRYPTION_/],
-  [`${listen(SECURE)} ${PAIR} ETCD_CA_FILE=a`, /rename it to ETCD_TRUSTED_CA_FILE, or unset it$/],
+  [
+    `${listen(SECURE)} ${PAIR} ETCD_CA_FILE=a`,
+    /program, or else rename it to ETCD_TRUSTED_CA_FILE$/,
+  ],
   [`${listen(SECURE)} ${MTLS} ETCD_CRL_FILE=r`, /rename it to ETCD_CLIENT_CRL_FILE/],
   [`${listen(PLAIN)} ${PAIR}`, /^--cert-file needs TLS, but --listen-client-urls has no https URL/],
   [
@@ -116,6 +119,7 @@ test.each([
   ['a CA file for outgoing connections', `${listen(PLAIN)} --trusted-ca-file=a`],
   ['a local plaintext URL', `${listen(`${SECURE},http://127.0.0.1:1`)} ${MTLS}`],
   ['a local HTTP port', `${listen(SECURE)} ${MTLS} --listen-client-http-urls=http://[::1]:1`],
+  ['TLS for metrics only', `${listen(PLAIN)} ${PAIR} --listen-metrics-urls=${SECURE}`],
   ['certificates for metrics only', `${MTLS} --listen-metrics-urls=${SECURE}`],
   [
     'automatic TLS with the default client URL',
