@@ -280,6 +280,15 @@ describe.each([
     )
   })
 
+  test('rejects a repetition with another bump if the original revision is unknown', async () => {
+    const copy = `${name}-unknown`
+    cpSync(at(name), at(copy), { recursive: true })
+    for (const own of ['imported.db', 'history']) rmSync(at(copy, 'member', own))
+    await restore(file('base'), `${copy}-again`)
+    const { error } = await etcdutl('rescue', at(copy), at(`${copy}-again`))
+    expect(error).toMatch(/different clusters/)
+  })
+
   test('accepts the repetition of the restore that its error describes', async () => {
     rmSync(at(name, 'member/imported.db'))
     const { error } = await etcdutl('rescue', at(name), file('base'))

@@ -16,6 +16,7 @@ const isUnusedRestore = ({ end, snapshot }: Survivor): boolean =>
 /**
  * Counts a repetition of the restore that began a cluster as a directory of that cluster. Its own
  * cluster id may differ, because only an explicit amount can repeat an automatic revision bump.
+ * The revisions must be known to be equal, or replayed comparisons would have other results.
  */
 export function withRepeatedRestores(survivors: readonly Survivor[]): readonly Survivor[] {
   return survivors.map((one) => {
@@ -25,7 +26,7 @@ export function withRepeatedRestores(survivors: readonly Survivor[]): readonly S
     const original = survivors.find(
       (other) =>
         !isUnusedRestore(other) &&
-        (other.historyId.baseRevision ?? revision) === revision &&
+        other.historyId.baseRevision === revision &&
         one.members.some(({ id }) => id === other.id),
     )
     return { ...one, clusterId: original?.clusterId ?? one.clusterId }

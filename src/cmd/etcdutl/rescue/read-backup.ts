@@ -109,7 +109,7 @@ function restoreAdvice(backup: BackendCopy, survivors: readonly Survivor[]): str
   // A restore never lowers the revision.
   if (base !== undefined && amount < 0) return ''
   const flags = `--bump-revision ${amount}${amount > 0 ? ' --mark-compacted' : ''}`
-  const bump = base === undefined ? 'revision bump' : flags
+  const bump = base === undefined ? 'the same --bump-revision, which is 0 if it had none' : flags
   return (
     '. If the cluster was restored from it, repeat that restore into a new directory, with the ' +
     `same flags and ${bump}, and pass that directory instead. If it is older, omit it`
