@@ -245,10 +245,10 @@ async function bootstrap(
 ): Promise<StartPoint> {
   const { config, log } = options
   const own = ownMember(membership, config.name)
-  await assertNotBootstrapped(options, { membership, own, token })
-  // With --join, the other members already count on this one.
-  const problem =
-    config.join === undefined ? await options.backupsProblem?.(membership, own) : undefined
+  const isRunning = await checkNotBootstrapped(options, { membership, own, token })
+  // A running cluster, or the other members with --join, already count on this member.
+  const isCounted = isRunning || config.join !== undefined
+  const problem = isCounted ? undefined : await options.backupsProblem?.(membership, own)
   if (problem !== undefined) throw new BootstrapError(problem)
   const text = formatUrlsByName(new Map([[config.name, config.initialAdvertisePeerUrls]]))
   const discovered = await joinDiscoveredCluster(config, { id: own.id, text }, log)
@@ -291,29 +291,34 @@ export async function bootstrapCluster(
   }
 }
 
-/** If a peer knows this member as started, its data was lost, and it must not bootstrap again. */
-async function assertNotBootstrapped(
+/**
+ * If a peer knows this member as started, its data was lost, and it must not bootstrap again.
+ * Otherwise resolves to whether the planned cluster already serves clients without this member.
+ */
+async function checkNotBootstrapped(
   options: BootstrapOptions,
   planned: PlannedCluster,
-): Promise<void> {
+): Promise<boolean> {
   const { membership, own } = planned
   const urls = membership
     .members()
     .filter(({ id }) => id !== own.id)
     .flatMap(({ peerUrls }) => peerUrls)
-  if (urls.length === 0) return
+  if (urls.length === 0) return false
   const timeoutMs = Math.max(1, Math.floor(ALREADY_BOOTSTRAPPED_TIMEOUT_MS / urls.length))
   const remote = await (options.fetchMembers ?? fetchMembers)(urls, { ...options.calls, timeoutMs })
-  if (remote === undefined) return
+  if (remote === undefined) return false
   const refusal = bootstrapProblem(planned, remote)
   if (refusal !== undefined) throw new BootstrapError(refusal)
-  if (remote.clusterId === membership.clusterId) return
+  if (remote.clusterId === membership.clusterId)
+    return (parseMembers(remote.membersJson) ?? []).some(({ clientUrls }) => clientUrls.length > 0)
   options.log.warn('bootstrapping a new cluster although another cluster runs at its peer URLs', {
     'cluster-id': idToHex(membership.clusterId),
     'local-member-id': idToHex(own.id),
     'running-cluster-id': idToHex(remote.clusterId),
     'running-at': remote.url,
   })
+  return false
 }
 
 /**

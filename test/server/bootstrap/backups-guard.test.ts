@@ -126,6 +126,14 @@ test('a location that cannot be read blocks a first start, and a missing one doe
   expect(await failureOf(unreadable)).toBe('')
 })
 
+test('a late initial member joins a running cluster although its location is unreadable', async () => {
+  const { optionsOf, backupDir } = await clusterOf(3)
+  const loop = join(backupDir, 'loop')
+  symlinkSync(loop, loop)
+  await Promise.all([0, 1].map((at) => start(optionsOf(at))))
+  expect(await failureOf({ ...optionsOf(2), backupDir: loop })).toBe('')
+})
+
 test('a late initial member starts, and a cluster without data is restored as advised', async () => {
   // Without a WAL archive, only the ids in the file names show whose the backups are.
   const { optionsOf, backedUp, wipe, urls } = await clusterOf(3, () => ({
