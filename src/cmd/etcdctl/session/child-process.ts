@@ -63,6 +63,9 @@ function canStart(program: string, { PATH = '' }: Environment): boolean {
   return PATH.split(':').some((directory) => isExecutable(join(directory, program)))
 }
 
+/** Variables that a shell interprets or changes. */
+const SHELL_VARIABLES = ['BASHOPTS', 'IFS', 'OPTIND', 'PS1', 'PS2', 'PS4', 'PWD', 'SHELLOPTS']
+
 /** Node.js cannot set a child's signals or limits, so a shell does, and executes the command. */
 function restoring(
   command: readonly string[],
@@ -75,7 +78,13 @@ function restoring(
   // dash drops variables with unusual names, such as exported functions. -p skips BASH_ENV.
   const needsBash = Object.keys(environment).some((name) => !/^[A-Za-z_]\w*$/.test(name))
   const shell = needsBash && isExecutable('/bin/bash') ? ['/bin/bash', '-p'] : ['/bin/sh']
-  return [...shell, '-c', [...steps, 'exec "$@"'].join('; '), 'etcdctl', ...command]
+  const assignments = SHELL_VARIABLES.filter((name) => environment[name] !== undefined).map(
+    (name) => `${name}=${environment[name]}`,
+  )
+  // `env` would take a program with `=` in its name for a variable.
+  const usesEnv = isExecutable('/usr/bin/env') && !command[0]?.includes('=')
+  const restored = usesEnv ? ['/usr/bin/env', '--', ...assignments, ...command] : command
+  return [...shell, '-c', [...steps, 'exec "$@"'].join('; '), 'etcdctl', ...restored]
 }
 
 /**

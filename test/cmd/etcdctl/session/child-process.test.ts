@@ -9,7 +9,13 @@ import { runChild } from '../../../../src/cmd/etcdctl/session/child-process.js'
 import type { Environment } from '../../../../src/cmd/etcdctl/session/environment.js'
 import { inheritanceOf } from '../../../../src/cmd/etcdctl/session/inheritance.js'
 
-const ORIGINAL = { PATH: process.env.PATH, 'odd.name': 'a=b\nc', 'BASH_FUNC_job%%': '() { :; }' }
+const ORIGINAL = {
+  PATH: process.env.PATH,
+  SHELLOPTS: 'errexit',
+  IFS: ':',
+  'odd.name': 'a=b\nc',
+  'BASH_FUNC_job%%': '() { :; }',
+}
 
 /** The environment that the launcher gives to Node.js after `setUp`, as if to this process. */
 function recorded(setUp: string): Environment {
@@ -37,6 +43,8 @@ describe.runIf(process.platform === 'linux')('a command', () => {
     expect(state).toMatch(/^SigIgn:\s+0+200001$/m)
     expect(state).toMatch(/^Max open files +321 /m)
     expect(state).toContain('odd.name=a=b')
+    expect(state).toContain('SHELLOPTS=errexit\0')
+    expect(state).toContain('IFS=:\0')
     expect(state).toContain('BASH_FUNC_job%%=')
     expect(state).not.toMatch(/INHERITED_STATE|SIGHUP_IGNORED/)
   })
