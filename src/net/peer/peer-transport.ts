@@ -10,7 +10,7 @@ import { IDLE_CHECKS, PEER_SIZES, PEER_TIMINGS, REMOTES_MAX } from './context/pe
 import { SharedInterval } from './context/shared-interval.js'
 import { PeerAgent } from './http/dial.js'
 import { NODE_TIMERS } from './http/peer-timers.js'
-import { Peer, Remote } from './peer.js'
+import { Peer, Remote, type StreamDirection } from './peer.js'
 import { PeerHandler } from './peer-handler.js'
 
 function createContext(
@@ -215,9 +215,12 @@ export class PeerTransport implements PeerNetwork {
     return this.#peers.get(id)?.supportsKeys === true
   }
 
-  /** Call this when the keys that peers must prove have changed. */
-  checkKeys(): void {
-    for (const peer of this.#peers.values()) peer.checkKey()
+  /**
+   * Ends the streams whose peers have not proved a key that they need by now. An outgoing stream
+   * first delivers its queued messages, but an incoming one loses those in flight.
+   */
+  checkKeys(direction: StreamDirection): void {
+    for (const peer of this.#peers.values()) peer.checkKey(direction)
   }
 
   /** The server version of a member, known while a stream from it is open. */

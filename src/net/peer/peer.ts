@@ -19,8 +19,7 @@ import type { StreamKind } from './stream/stream-kind.js'
 import { StreamReader } from './stream/stream-reader.js'
 import { StreamWriter } from './stream/stream-writer.js'
 
-/** How long a peer gets to end a stream that needs a key, ms. */
-const STREAM_END_WAIT_MS = 2000
+export type StreamDirection = 'outgoing' | 'incoming'
 
 export interface PeerOptions {
   readonly context: PeerContext
@@ -73,7 +72,6 @@ export class Peer {
   /** The history id that the peer sent when it last opened a stream. */
   #history = UNKNOWN_HISTORY
   #supportsKeys = false
-  #cancelKeyCheck: (() => void) | undefined
 
   constructor(options: PeerOptions) {
     const { context, agent, id, urls } = options
@@ -235,17 +233,10 @@ export class Peer {
     for (const reader of this.#readers) reader.redial()
   }
 
-  /**
-   * Replaces the streams that were opened before the peer had to prove its key. Each side ends the
-   * streams that it writes, which loses no message. A reader drops its stream only if that fails.
-   */
-  checkKey(): void {
-    this.#writers.append.checkKey()
-    this.#writers.message.checkKey()
-    this.#cancelKeyCheck?.()
-    this.#cancelKeyCheck = this.#context.timers.later(STREAM_END_WAIT_MS, () => {
-      for (const reader of this.#readers) reader.checkKey()
-    })
+  /** Ends the streams of one direction that were opened before the peer had to prove its key. */
+  checkKey(direction: StreamDirection): void {
+    const ends = direction === 'outgoing' ? Object.values(this.#writers) : this.#readers
+    for (const end of ends) end.checkKey()
   }
 
   /** Closes all connections. Data already queued on streams is still sent. */
@@ -254,7 +245,6 @@ export class Peer {
     this.#context.log.info('stopping remote peer', fields)
     this.#writers.append.stop(true)
     this.#writers.message.stop(true)
-    this.#cancelKeyCheck?.()
     this.#pipeline.stop()
     this.#snapshots.stop()
     for (const reader of this.#readers) reader.stop()

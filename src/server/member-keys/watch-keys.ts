@@ -8,8 +8,12 @@ import type { KeyRoutes } from './key-routes.js'
 
 /** The default heartbeat interval, so that both share a timer. */
 const CHECK_INTERVAL_MS = 100
-/** How long the peers get to apply a new record too, before their streams are closed. */
-const APPLY_WAIT_MS = 1000
+/**
+ * Checks after the last change of the record at which streams without keys end. By the first, the
+ * peers have applied the change too. By the second, they have ended their own outgoing streams.
+ */
+const OUTGOING_CHECK = 10
+const INCOMING_CHECK = 50
 const KEYLESS = 'etcd_network_member_without_key'
 
 interface KeyParts extends KeyRegistrationOptions {
@@ -24,8 +28,11 @@ export function watchKeys(parts: KeyParts): KeyRoutes {
   const { closers, gate, metrics, timers, transport } = parts
   const registration = new KeyRegistration(parts)
   closers.add('key registration', () => registration.stop())
+  let checksSinceChange = Number.POSITIVE_INFINITY
   timers.every(CHECK_INTERVAL_MS, () => {
-    if (gate.record.maybeSave()) timers.later(APPLY_WAIT_MS, () => transport.checkKeys())
+    checksSinceChange = gate.record.maybeSave() ? 0 : checksSinceChange + 1
+    if (checksSinceChange === OUTGOING_CHECK) transport.checkKeys('outgoing')
+    if (checksSinceChange === INCOMING_CHECK) transport.checkKeys('incoming')
     registration.tick()
   })
   metrics.onScrape(() => {
