@@ -25,6 +25,7 @@ const documents = [
 const OF_OTHER_PROGRAMS = new Set([
   'exclude',
   'ignore-failed-read',
+  'locks',
   'go_out',
   'go-grpc_out',
   'enable-source-maps',

@@ -6,3 +6,6 @@ export function testSeed(env?: Readonly<Record<string, string | undefined>>, roo
 
 /** A seed that depends only on the version in the package.json of `root`. */
 export function releaseSeed(root?: string): number
+
+/** A generator of whole numbers from 0 to `below`, exclusive, deterministic for a seed. */
+export function createRandom(seed: number): (below: number) => number

@@ -40,3 +40,12 @@ export function testSeed(env = process.env, root = ROOT) {
     `TEST_SEED is "${given}": set it to an integer from 0 to ${SEED_MAX}, or unset it to use the commit's seed`,
   )
 }
+
+/** A small linear congruential generator, deterministic for a seed. */
+export function createRandom(seed) {
+  let state = seed >>> 0
+  return (below) => {
+    state = (Math.imul(state, 1_664_525) + 1_013_904_223) >>> 0
+    return Math.floor((state / 2 ** 32) * below)
+  }
+}

@@ -1,14 +1,7 @@
+export { createRandom } from '../../support/test-seed.mjs'
+
 /** Whole numbers from 0 to `below`, exclusive. */
 export type Random = (below: number) => number
-
-/** A small linear congruential generator, deterministic for a seed. */
-export function createRandom(seed: number): Random {
-  let state = seed >>> 0
-  return (below) => {
-    state = (Math.imul(state, 1_664_525) + 1_013_904_223) >>> 0
-    return Math.floor((state / 2 ** 32) * below)
-  }
-}
 
 /** A random item. Throws if there is none. */
 export function pick<Item>(random: Random, items: readonly Item[]): Item {

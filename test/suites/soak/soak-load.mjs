@@ -1,9 +1,10 @@
 /** The mixed load of the soak test. Its rate is fixed, and its live data has a constant size. */
-import { randomBytes, randomInt } from 'node:crypto'
+import { createHash, randomUUID } from 'node:crypto'
 import { once } from 'node:events'
 import { Agent, request as httpsRequest } from 'node:https'
 import { text } from 'node:stream/consumers'
 import { DIST_ARGUMENT, moduleLoader } from '../../../bench/lib/built-modules.mjs'
+import { createRandom, testSeed } from '../../support/test-seed.mjs'
 
 const load = moduleLoader(DIST_ARGUMENT.default)
 const { EtcdClient } = await load('client/client.js')
@@ -14,15 +15,18 @@ const STABLE_KEYS = 2000
 const TRANSIENT_KEYS = 500
 const V2_KEYS = 100
 const OPTIONS = { timeoutMs: 10_000 }
-const noise = randomBytes(1024 ** 2)
+export const draw = createRandom(testSeed())
+const noise = createHash('shake256', { outputLength: 1024 ** 2 })
+  .update(String(testSeed()))
+  .digest()
 
-const randomValue = (bytes) => noise.subarray(randomInt(noise.length - bytes)).subarray(0, bytes)
-const stableKey = (number = randomInt(STABLE_KEYS)) => Buffer.from(`stable/${number}`)
+const randomValue = (bytes) => noise.subarray(draw(noise.length - bytes)).subarray(0, bytes)
+const stableKey = (number = draw(STABLE_KEYS)) => Buffer.from(`stable/${number}`)
 const prefix = (name) => ({ key: Buffer.from(`${name}/`), rangeEnd: Buffer.from(`${name}0`) })
 
-export const ROOT = { user: 'root', password: randomBytes(16).toString('hex') }
+export const ROOT = { user: 'root', password: randomUUID() }
 /** The load runs without the root role, so that each request is checked against permissions. */
-export const APP = { user: 'app', password: randomBytes(16).toString('hex') }
+export const APP = { user: 'app', password: randomUUID() }
 
 /** The members are on loopback, and sign their own certificates. */
 export const connectTo = (urls, account) =>
@@ -105,7 +109,7 @@ export async function prepareLoad({ client, url, urls }) {
     const { ID } = await call(METHODS.leaseGrant, { TTL: 15 })
     await call(METHODS.put, { key: Buffer.from(`leased/${ID}`), lease: ID })
     await client.keepAliveOnce(ID, { signal: AbortSignal.timeout(OPTIONS.timeoutMs) })
-    if (randomInt(2) === 0) await call(METHODS.leaseRevoke, { ID })
+    if (draw(2) === 0) await call(METHODS.leaseRevoke, { ID })
   }
 
   const login = () => call(METHODS.authenticate, { name: APP.user, password: APP.password })
@@ -128,9 +132,9 @@ export async function prepareLoad({ client, url, urls }) {
     return httpsCall(url + path, { method: 'PUT', headers, body: `${form}` })
   }
 
-  const large = () => ({ key: Buffer.from(`large/${randomInt(4)}`), value: randomValue(500_000) })
+  const large = () => ({ key: Buffer.from(`large/${draw(4)}`), value: randomValue(500_000) })
   const gateway = () => JSON.stringify({ key: stableKey().toString('base64') })
-  const v2Path = () => `/v2/keys/stable/${randomInt(V2_KEYS)}`
+  const v2Path = () => `/v2/keys/stable/${draw(V2_KEYS)}`
   const gatewayList = JSON.stringify({
     key: btoa('stable/10'),
     range_end: btoa('stable/11'),

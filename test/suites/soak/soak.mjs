@@ -18,6 +18,7 @@ import { measuredEnvironment, retainedBufferBytes } from '../../support/retained
 import {
   APP,
   connectTo,
+  draw,
   enableAuth,
   httpsCall,
   METHODS,
@@ -193,7 +194,7 @@ function send(name, request) {
 async function every(ms, step, isRandom = false) {
   let dueMs = performance.now()
   for (;;) {
-    dueMs += isRandom ? -Math.log(1 - Math.random()) * ms : ms
+    dueMs += isRandom ? -Math.log(1 - draw(2 ** 32) / 2 ** 32) * ms : ms
     do await sleep(Math.max(0, Math.min(1000, dueMs - performance.now())))
     while (isRunning() && performance.now() < dueMs)
     if (!isRunning()) return
