@@ -9,6 +9,9 @@ import { testSeed } from './test/support/test-seed.mjs'
 process.env.TEST_SEED = String(testSeed())
 process.stderr.write(`Randomized tests use TEST_SEED=${process.env.TEST_SEED}\n`)
 
+// Without a region or credentials, the AWS SDK would ask the machine's instance metadata service.
+process.env.AWS_EC2_METADATA_DISABLED = 'true'
+
 /** More workers than cores, because unit tests spend about half of their time waiting for timers and the disk. */
 const maxWorkers = availableParallelism() + 2
 
