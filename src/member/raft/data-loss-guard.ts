@@ -13,7 +13,7 @@ const CHECKS_MAX = 16
 const WAITING_ADVICE =
   'start the other members. If its volume is only unmounted, stop this member and mount it. If ' +
   'too few members have their data for a quorum, stop all members and run "etcdutl rescue" on ' +
-  'the data directories that are left'
+  'the data directories that are left. For a learner of a single voter, restart that voter'
 
 export interface DataLossGuardOptions
   extends Pick<

@@ -51,6 +51,8 @@ export interface Services {
 export interface KeyedService {
   /** The local key; without one, such a connection is closed. */
   readonly key: () => MemberKey | undefined
+  /** Whether a caller with its key is served on an address that requires certificates. */
+  readonly replacesCertificate: (socket: Socket) => boolean
   readonly targets: ConnectionTargets
 }
 
@@ -155,9 +157,10 @@ export class Listener {
         this.#firstBytes.readHead(socket, isAny, (head) => begin(socket, head), reject)
       }
     }
-    // With mTLS, a key must not replace the certificate.
-    if (keyed !== undefined && secure?.identity.asksForClientCertificate !== true)
-      this.#handle = this.#withKeyedService(keyed, this.#handle, secure && reject)
+    if (keyed !== undefined) {
+      const needsCertificate = secure?.identity.asksForClientCertificate === true
+      this.#handle = this.#withKeyedService(keyed, needsCertificate, this.#handle, secure && reject)
+    }
     const handle = this.#handle
     this.#early.release((socket, isDecrypted) =>
       isDecrypted ? this.#firstBytes.sniff(socket, secure?.targets ?? {}) : handle(socket),
@@ -186,7 +189,8 @@ export class Listener {
 
   /** Takes the connections whose ClientHello names `KEY_PROTOCOL`, and passes on all others. */
   #withKeyedService(
-    { key, targets }: KeyedService,
+    { key, replacesCertificate, targets }: KeyedService,
+    needsCertificate: boolean,
     handleOther: (socket: Socket) => void,
     onNothing: ((socket: Socket, reason: string) => void) | undefined,
   ): (socket: Socket) => void {
@@ -194,7 +198,8 @@ export class Listener {
     const serverOf = (own: MemberKey): Server =>
       own.createServer((socket) => {
         this.#open.add(socket)
-        this.#firstBytes.sniff(socket, targets)
+        if (needsCertificate && !replacesCertificate(socket)) socket.destroy()
+        else this.#firstBytes.sniff(socket, targets)
       })
     const begin = (socket: Socket, head: Buffer): void => {
       if (head[0] !== TLS_HANDSHAKE || !head.includes(KEY_PROTOCOL)) {

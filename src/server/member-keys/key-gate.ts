@@ -6,20 +6,21 @@ import type { ServerConfig } from '../../config/server-config.js'
 import {
   admitsPeer,
   hasOwnKey,
+  type KeyedMember,
   keysAt,
   type LocalMember,
 } from '../../core/membership/key-record.js'
 import type { StartPoint } from '../../member/compose/start-point.js'
 import { KEY_REQUIRED, type PeerGate } from '../../net/peer/context/peer-gate.js'
 import { isTlsUrl, type Pin } from '../../net/peer/http/dial.js'
-import type { DialUrl } from '../../net/peer/http/dial-url.js'
+import { type DialUrl, parseDialUrl } from '../../net/peer/http/dial-url.js'
 import { type MemberKey, provedKeyOf } from '../../platform/member-key/member-key.js'
 import { verifiedCommonNames } from '../../platform/tls/client-verifier.js'
 import type { Clock } from '../../ports/clock.js'
 import type { Log } from '../../ports/log.js'
 import { KeyFile } from './key-file.js'
 import { NewestRecord } from './newest-record.js'
-import { deleteKeyCommand } from './record-file.js'
+import { deleteKeyCommand, WITHOUT_QUORUM } from './record-file.js'
 
 /** A rejected peer redials ten times per second. */
 const REPORT_INTERVAL_MS = 30_000
@@ -58,6 +59,17 @@ export class KeyGate implements PeerGate {
     return hasOwnKey(this.record.current, this.local) ? this.local.key : undefined
   }
 
+  /** The local member in the record, if authentication is enabled. */
+  get own(): KeyedMember | undefined {
+    return this.record.current.members.find(({ id }) => id === this.#id)
+  }
+
+  /** The key to publish at startup. A member that has changed to mTLS withdraws its key. */
+  get keptKey(): string | undefined {
+    const { own } = this
+    return own === undefined || this.hasOnlyCertificates(own) ? undefined : this.recordedKey
+  }
+
   /** The key for a handshake. Only a member of a cluster with authentication creates one. */
   get key(): MemberKey | undefined {
     return this.record.current.isAuthEnabled ? this.#file.ensure() : this.#file.key
@@ -79,9 +91,25 @@ export class KeyGate implements PeerGate {
     return isTlsUrl(url) && this.#options.config.peerTls.trustedCaFile !== ''
   }
 
+  hasOnlyCertificates({ peerUrls }: KeyedMember): boolean {
+    return peerUrls.every((url) => this.usesCertificates(parseDialUrl(url)))
+  }
+
+  /** The peers require a recorded key even with mTLS, until this member has withdrawn it. */
   readonly pinOf = (url: DialUrl): Pin | undefined => {
     const keys = keysAt(this.record.current, this.local, url.href)
-    return keys === undefined || this.usesCertificates(url) ? undefined : this.pinTo(keys)
+    if (keys === undefined) return undefined
+    return this.usesCertificates(url) && !this.recordedKey ? undefined : this.pinTo(keys)
+  }
+
+  /**
+   * Whether the key on this connection replaces a peer certificate: only a member's key does, and
+   * only until the local member has withdrawn its own.
+   */
+  readonly replacesCertificate = (socket: Socket): boolean => {
+    const proved = provedKeyOf(socket)
+    const { members } = this.record.current
+    return this.recordedKey !== undefined && members.some(({ key }) => key && key === proved)
   }
 
   /** A pin for one of `keys`, or for any key. Undefined while this member has no key. */
@@ -101,7 +129,7 @@ export class KeyGate implements PeerGate {
       claimed === undefined
         ? 'with authentication enabled, only the members of the cluster may use this request'
         : 'if this member has lost its data or runs etcd or an earlier release, run as root: ' +
-          deleteKeyCommand(claimed)
+          `${deleteKeyCommand(claimed)} (${WITHOUT_QUORUM})`
     this.#report(claimed === undefined ? 'unknown' : 'known', () =>
       this.#options.log.warn('rejected a peer that did not prove the key of a member', {
         'remote-peer-id': id === undefined ? '' : idToHex(id),

@@ -45,6 +45,8 @@ export class KeyRegistration {
   readonly #running = new Set<{ abort(): void }>()
   #backoffs = new Map<MemberId, Backoff>()
   #publish: Publish | undefined
+  /** The member's peer URLs when its key was last recorded. */
+  #provedUrls: string | undefined
   #state: 'idle' | 'requested' | 'publishing' = 'idle'
 
   constructor(options: KeyRegistrationOptions) {
@@ -56,10 +58,7 @@ export class KeyRegistration {
     const { gate } = this.#options
     const { members } = gate.record.current
     if (members.length < 2) return []
-    return members.filter(
-      ({ key, peerUrls }) =>
-        key === undefined && !peerUrls.every((url) => gate.usesCertificates(parseDialUrl(url))),
-    )
+    return members.filter((one) => one.key === undefined && !gate.hasOnlyCertificates(one))
   }
 
   /** A peer has asked for this member's key. */
@@ -75,7 +74,12 @@ export class KeyRegistration {
   /** Call this periodically. */
   tick(): void {
     if (this.#publish === undefined) return
-    const key = this.#options.gate.local.key
+    const { local, own, recordedKey } = this.#options.gate
+    const { key } = local
+    const urls = own?.peerUrls.join()
+    if (recordedKey !== undefined) this.#provedUrls = urls
+    // After a snapshot without keys, the peers still have this member's key, and do not ask for it.
+    else if (urls !== undefined && urls === this.#provedUrls) this.onRequested()
     if (this.#state === 'requested' && key !== undefined) void this.#register(this.#publish, key)
     const backoffs = new Map<MemberId, Backoff>()
     for (const member of this.keyless) {

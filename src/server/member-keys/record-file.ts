@@ -19,3 +19,7 @@ export const readRecordFile = (path: string): KeyRecord | undefined =>
 /** The command that deletes a member's key from the record, and changes nothing else. */
 export const deleteKeyCommand = ({ id, peerUrls }: KeyedMember): string =>
   `etcdctl member update ${idToHex(id)} --peer-urls=${shellWord(peerUrls.join(','))}`
+
+/** The alternative to that command, which needs a quorum. */
+export const WITHOUT_QUORUM =
+  'without a quorum, delete member/key.pem on the other members and restart them instead'

@@ -1,13 +1,16 @@
 // Goal: member keys lock out no legitimate member, and cost no request. Method: in-process members
 // with authentication, which start in each of the ways that the manual describes.
 import { once } from 'node:events'
-import { existsSync, renameSync, rmSync, writeFileSync } from 'node:fs'
+import { existsSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs'
 import { createServer, request } from 'node:http'
 import { join } from 'node:path'
-import { expect, onTestFinished, test } from 'vitest'
+import { expect, onTestFinished, test, vi } from 'vitest'
 import { NO_MEMBER } from '../../../src/base/ids.js'
 import { METHODS } from '../../../src/client/methods.js'
+import { fetchMembers } from '../../../src/net/peer/calls/cluster-discovery.js'
+import { MemberKey } from '../../../src/platform/member-key/member-key.js'
 import { run } from '../../cmd/etcdutl/offline.js'
+import { issue } from '../../platform/tls/issuer.js'
 import { freePort } from '../../suites/interop/support/ports.js'
 import { eventually } from '../../support/until.js'
 import { KeyedCluster } from './keyed-cluster.js'
@@ -136,6 +139,36 @@ test('restored and rescued members begin without the old keys', async () => {
     await cluster.untilKeys(3)
     await cluster.expectServing()
   }
+})
+
+test('members change from TLS to mTLS one at a time, and withdraw their keys', async () => {
+  const ca = await issue('ca', { authority: true })
+  const own = await issue('member', {}, ca)
+  const cluster = new KeyedCluster()
+  const save = (name: string, pem: string): string => {
+    writeFileSync(join(cluster.directory, name), pem)
+    return join(cluster.directory, name)
+  }
+  const peerTrustedCaFile = save('ca', ca.cert)
+  vi.stubEnv('SSL_CERT_FILE', peerTrustedCaFile)
+  onTestFinished(() => void vi.unstubAllEnvs())
+  const tls = { peerCertFile: save('cert', own.cert), peerKeyFile: save('key', own.key) }
+  const names = ['m1', 'm2', 'm3']
+  for (const name of names) await cluster.plan(name, 'https')
+  await Promise.all(names.map((name) => cluster.start(name, tls)))
+  await cluster.enableAuth()
+  await cluster.untilKeys(3)
+  for (const [at, name] of names.entries()) {
+    await cluster.stop(name)
+    await cluster.start(name, { ...tls, peerTrustedCaFile })
+    await cluster.untilKeys(2 - at)
+    await cluster.expectServing()
+  }
+  // No key opens a port that requires a certificate.
+  const key = new MemberKey(readFileSync(fileOf(cluster, 'm2', 'key.pem'), 'utf8'))
+  const pin = { name: '', connect: (target: object) => key.connect(target, undefined) }
+  const calls = { dialTimeoutMs: 60_000, timeoutMs: 60_000, pinOf: () => pin }
+  expect(await fetchMembers([cluster.peerUrls.get('m1') ?? ''], calls)).toBeUndefined()
 })
 
 test('a member behind an HTTP proxy gets no key, and the metrics name it', async () => {

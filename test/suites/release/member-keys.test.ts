@@ -37,7 +37,10 @@ async function untilKeys({ members }: Cluster): Promise<void> {
 }
 
 async function runPrinted(cluster: Cluster, text: () => string, at: MemberProcess): Promise<void> {
-  const command = await until('a printed command', () => /member update [^\n"]*/.exec(text())?.[0])
+  const command = await until(
+    'a printed command',
+    () => /member update \S+ [^\s"]+/.exec(text())?.[0],
+  )
   await cluster.ctl([...ROOT, ...command.split(' ')], { at })
 }
 

@@ -9,6 +9,7 @@ import {
   deleteKeyCommand,
   readRecordFile,
   recordPath,
+  WITHOUT_QUORUM,
 } from '../../../server/member-keys/record-file.js'
 import { ETCD_VERSIONS } from '../backend/etcd-versions.js'
 import {
@@ -102,7 +103,7 @@ export async function exportTo(
   if (keyed !== undefined) {
     terminal.out(
       '\nThe other members expect a member key, which etcd lacks. If they are running, run as ' +
-        `root:\n  ${deleteKeyCommand(keyed)}\n`,
+        `root:\n  ${deleteKeyCommand(keyed)}\n(${WITHOUT_QUORUM})\n`,
     )
   }
   if (done.uncommittedCount === 0) return
