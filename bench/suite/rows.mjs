@@ -37,6 +37,16 @@ export const ROWS = [
     { name: 'Put, 1,000 concurrent', run: put({ requests: 100_000 }) },
     { name: 'Put, 1,000 concurrent, 3 members', run: put({ requests: 60_000, members: 3 }) },
     { name: 'Put, 1,000 concurrent, authenticated', run: put({ requests: 100_000, isUser: true }) },
+    {
+      name: 'Put, 1,000 concurrent, 3 members, authenticated',
+      isLong: true,
+      run: put({ requests: 200_000, members: 3, isUser: true }),
+    },
+    {
+      name: 'Put, sequential, 3 members, authenticated',
+      isLong: true,
+      run: put({ requests: 4_000, members: 3, isUser: true, ...SEQUENTIAL }),
+    },
     { name: 'Put, sequential', run: put({ requests: 5_000, ...SEQUENTIAL }) },
     {
       name: 'Put, sequential, 3 members',
