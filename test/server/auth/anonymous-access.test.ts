@@ -91,15 +91,14 @@ const V2: Readonly<Record<string, readonly string[]>> = {
   '/v2/stats': ['/self', '/leader', '/store'],
   '/v2/auth': ['/enable', '/users', '/users/root', '/roles', '/roles/guest'],
 }
-/** Raft itself has no users: only TLS keeps a caller out that knows the cluster's id. */
+/** test/server/member-keys has the callers that know the cluster's id. */
 const PEER_PORT: readonly Row[] = [
   ...rows([], '/raft /raft/snapshot'),
   { route: '/raft/stream/', paths: ['/raft/stream/message/1', '/raft/stream/msgapp/1'], open: [] },
   ...rows(ANY, '/raft/probing /downgrade/enabled'),
-  ...rows(['GET'], '/version /members /members/silences /members/backend-usage'),
-  // Open as in etcd, whose members send no credentials. Only a batch may be empty, as here.
-  ...rows([], '/members/hashkv /leases /leases/internal'),
-  ...rows(['POST'], '/leases/batch /leases/batch/ttl'),
+  ...rows(['GET'], '/version /members /members/silences'),
+  ...rows([], '/members/hashkv /members/backend-usage /members/keys /members/keys/publish'),
+  ...rows([], '/leases /leases/internal /leases/batch /leases/batch/ttl'),
   // Only until the member has joined.
   ...rows([], '/founder'),
   { route: '/members/promote/', paths: ['/members/promote/1'], open: [] },
@@ -218,6 +217,8 @@ describe.each(['one client port', 'an HTTP-only port'])('a member with %s', (lay
     await rpc.call(METHODS.userAdd, { name: 'root', password: SECRET })
     await rpc.call(METHODS.userGrantRole, { user: 'root', role: 'root' })
     await rpc.call(METHODS.authEnable, {})
+    const metrics = async () => (await fetch(`${urls.metrics}/metrics`)).text()
+    await expect.poll(metrics).not.toContain('etcd_network_member_without_key{')
   })
   afterAll(async () => {
     await learner?.stop()
@@ -236,7 +237,7 @@ describe.each(['one client port', 'an HTTP-only port'])('a member with %s', (lay
     expect(bySize).toEqual([routesOf(METRICS_PORT), routesOf(CLIENT_PORT)])
     expect(pathsIn(/(?<=')\/v2\/[a-z-]+(?=')/g, 'api/v2')).toEqual(sorted(Object.keys(V2)))
     const peerSources = [
-      ...['server/peer-port', 'server/overview', 'net/peer/calls'],
+      ...['server/peer-port', 'server/member-keys', 'server/overview', 'net/peer/calls'],
       ...['net/peer/peer-handler.ts', 'join/bootstrap-status.ts'],
     ]
     expect(pathsIn(/(?<=')\/[a-z][a-z/-]*(?=')/g, ...peerSources)).toEqual(routesOf(PEER_PORT))
