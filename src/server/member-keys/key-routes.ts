@@ -1,25 +1,16 @@
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import { idToHex, memberId, parseHexId } from '../../base/ids.js'
 import { encodeKeyRecord } from '../../core/membership/key-record.js'
-import { BOOTSTRAP_STATUS_PATH } from '../../join/bootstrap-status.js'
 import { sendPeerText } from '../../net/http1/response/peer-response.js'
 import { sendEmptyResponse } from '../../net/http1/response/send.js'
-import { SILENCES_PATH } from '../../net/peer/calls/leader-calls.js'
 import { provedKeyOf } from '../../platform/member-key/member-key.js'
 import type { KeyGate } from './key-gate.js'
 import { KEY_REQUEST_PATH, type KeyRegistration } from './key-registration.js'
 import { KEY_RECORD_PATH } from './record-fetcher.js'
 
-/** What a process reads before it is a member. */
-const PUBLIC_PATHS = [
-  '/members',
-  '/version',
-  '/downgrade/enabled',
-  BOOTSTRAP_STATUS_PATH,
-  SILENCES_PATH,
-]
-/** Routes that check their callers themselves. */
-const SELF_CHECKING = /^\/members\/(?:promote|overview)\//
+const MEMBER_ROUTES = /^\/(?:leases|members\/)/
+/** What a process reads before it is a member, and routes that check their callers themselves. */
+const OTHER_ROUTES = /^\/members\/(?:silences$|promote\/|overview\/)/
 
 export interface KeyRoutes {
   readonly gate: KeyGate
@@ -37,7 +28,7 @@ export function handleKeyRoutes(
 ): boolean {
   const { headers, method, socket } = request
   const path = (request.url ?? '').replace(/[?#].*$/s, '')
-  if (PUBLIC_PATHS.includes(path) || SELF_CHECKING.test(path)) return false
+  if (!MEMBER_ROUTES.test(path) || OTHER_ROUTES.test(path)) return false
   const parsed = parseHexId(String(headers['x-server-from'] ?? ''))
   const from = parsed === undefined ? undefined : memberId(parsed)
   if (!gate.admits(from, socket)) sendPeerText(response, 412, gate.reject(from, socket))
