@@ -14,6 +14,7 @@ import { Etcd } from '../../../src/server/etcd.js'
 import { METHOD_ROWS } from '../../suites/interop/api/graceful-shutdown/rows.js'
 import { freePort } from '../../suites/interop/support/ports.js'
 import { encoded } from '../../suites/memory/support/floods/surface-rows.js'
+import { until } from '../../support/until.js'
 
 const HTTP_METHODS = ['GET', 'HEAD', 'POST', 'PUT', 'DELETE', 'PATCH', 'OPTIONS']
 const SECRET = 'confidential'
@@ -218,7 +219,7 @@ describe.each(['one client port', 'an HTTP-only port'])('a member with %s', (lay
     await rpc.call(METHODS.userGrantRole, { user: 'root', role: 'root' })
     await rpc.call(METHODS.authEnable, {})
     const metrics = async () => (await fetch(`${urls.metrics}/metrics`)).text()
-    await expect.poll(metrics).not.toContain('etcd_network_member_without_key{')
+    await until(async () => !(await metrics()).includes('etcd_network_member_without_key{'))
   })
   afterAll(async () => {
     await learner?.stop()

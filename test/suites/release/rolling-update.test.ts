@@ -12,7 +12,13 @@ import { describeWith } from '../interop/support/requirements.js'
 import { LightWriter } from '../interop/support/scenarios/light-writer.js'
 import { until } from '../interop/support/until.js'
 import { CONTENT_FLAGS, StoredContent } from './support/stored-content.js'
-import { apiVersionOf, downgradeTo, restartAs, untilClusterVersion } from './support/versions.js'
+import {
+  apiVersionOf,
+  downgradeTo,
+  etcdctlOf,
+  restartAs,
+  untilClusterVersion,
+} from './support/versions.js'
 
 /** Writes between two restarts, so that each member has entries to catch up with. */
 const WRITES_BETWEEN = 60
@@ -31,11 +37,19 @@ async function replaceAll(
     await until('writes continue', () => writer.acknowledgedCount > count + WRITES_BETWEEN, 60_000)
     const staying = cluster.endpoints.filter((endpoint) => endpoint !== member.clientUrl)
     const isLeader = (await cluster.leader()) === member
+    const kind = kinds[cluster.members.indexOf(member)] ?? 'ours'
+    const id = await cluster.idOf(member)
     const steady = new LightWriter(staying, WRITE_TIMEOUT_MS)
     steady.start()
     try {
       expect(await member.stop()).toEqual({ code: null, signal: 'SIGTERM' })
-      await restartAs(cluster, member, kinds[cluster.members.indexOf(member)] ?? 'ours')
+      // The runbook's step for a release without member keys. The content has v2 authentication.
+      if (kind !== 'ours') {
+        const update = ['member', 'update', id, `--peer-urls=${member.options.peerUrl}`]
+        const args = ['--user=root:rootpw', ...update]
+        await until('the update', () => cluster.ctl(args, { program: etcdctlOf('ours') }))
+      }
+      await restartAs(cluster, member, kind)
     } finally {
       await steady.stop()
     }

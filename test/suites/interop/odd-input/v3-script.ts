@@ -97,6 +97,8 @@ export function forEtcd(step: Step, ours: RawMessage): Step | undefined {
     case 'alarm':
       return isUnknown(request.action) || isUnknown(request.alarm) ? undefined : step
     case 'authenticate':
+      // etcd accepts an empty password, which bcrypt cannot tell from zero bytes.
+      if (/^\0*$|^\0{72}/.test(request.password ?? '')) return undefined
       return isUtf8(request.name) && isUtf8(request.password) ? step : undefined
     case 'roleGrantPermission':
       return isUnknown(request.perm?.permType) ? undefined : step
