@@ -45,8 +45,10 @@ const PROPOSALS = MEMORY_USES.indexOf('proposals')
 const READS = MEMORY_USES.indexOf('reads')
 const REJECTIONS = MEMORY_USES.length
 const TOTAL = 2 * MEMORY_USES.length
+/** The part of `TOTAL` that `reserveGuaranteed` has reserved. */
+const GUARANTEED = TOTAL + 1
 /** The budget during a shortage of memory, and otherwise 0. Used in the first row only. */
-const SHORTAGE_BUDGET = TOTAL + 1
+const SHORTAGE_BUDGET = GUARANTEED + 1
 const ROW_LENGTH = SHORTAGE_BUDGET + 1
 
 /** The uses of every request come first: comparing with a constant is faster than a lookup. */
@@ -110,8 +112,8 @@ export class MemoryBudget {
   fits(use: MemoryUse, bytes: number): boolean {
     const usedBytes = this.bytesOf(use) + bytes
     if (use === 'proposals' && usedBytes <= this.bytesMax * PROPOSALS_SHARE_MIN) return true
-    const bytesMax = this.#counters[SHORTAGE_BUDGET] || this.bytesMax
-    if (usedBytes > FREE_BYTES_MULTIPLE * (bytesMax - this.#sum(TOTAL) - bytes)) return false
+    const freeBytes = this.#currentBytesMax() - this.#sum(TOTAL) - bytes
+    if (usedBytes > FREE_BYTES_MULTIPLE * freeBytes) return false
     if (!this.isShortOfMemory || !LONG_LIVED.has(use)) return true
     return usedBytes <= this.bytesMax * LONG_LIVED_SHARE_MAX
   }
@@ -135,6 +137,19 @@ export class MemoryBudget {
   reserve(use: MemoryUse, bytes: number): void {
     this.#add(columnOf(use), bytes)
     this.#add(TOTAL, bytes)
+  }
+
+  /**
+   * Reserves the bytes of a call that is always admitted, until the result is called. They do not
+   * count against the smaller budget of a shortage, which they could take from all other clients.
+   */
+  reserveGuaranteed(use: MemoryUse, bytes: number): () => void {
+    this.reserve(use, bytes)
+    this.#add(GUARANTEED, bytes)
+    return () => {
+      this.release(use, bytes)
+      this.#add(GUARANTEED, -bytes)
+    }
   }
 
   /** Releases bytes that this thread has reserved. */
@@ -162,7 +177,7 @@ export class MemoryBudget {
   setShortOfMemory(isShortOfMemory: boolean): void {
     if (isShortOfMemory === this.isShortOfMemory) return
     const growthBytes = Math.max(SHORTAGE_BYTES_MIN, this.bytesMax * SHORTAGE_SHARE)
-    const bytesMax = Math.min(this.bytesMax, this.#sum(TOTAL) + growthBytes)
+    const bytesMax = this.#sum(TOTAL) - this.#sum(GUARANTEED) + growthBytes
     this.#counters[SHORTAGE_BUDGET] = isShortOfMemory ? bytesMax : 0
   }
 
@@ -187,8 +202,14 @@ export class MemoryBudget {
   removeThread({ row }: SharedMemoryBudget): void {
     const start = row * ROW_LENGTH
     this.#counters.fill(0, start, start + REJECTIONS)
-    this.#counters[start + TOTAL] = 0
+    this.#counters.fill(0, start + TOTAL, start + ROW_LENGTH)
     this.#freeRows.push(row)
+  }
+
+  #currentBytesMax(): number {
+    const shortageBytes = this.#counters[SHORTAGE_BUDGET] ?? 0
+    if (shortageBytes === 0) return this.bytesMax
+    return Math.min(this.bytesMax, shortageBytes + this.#sum(GUARANTEED))
   }
 
   #add(column: number, amount: number): void {

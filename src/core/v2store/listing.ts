@@ -10,7 +10,7 @@ import {
   type V2NodeView,
 } from './event.js'
 import { FrozenView, type NodePart, SLOT_BYTES } from './frozen-view.js'
-import { NODE_BYTES, type TreeNode } from './node.js'
+import type { TreeNode } from './node.js'
 import { isAtOrBelow } from './node-path.js'
 import type { ListOptions } from './operations.js'
 import type { Tree } from './tree.js'
@@ -58,8 +58,8 @@ export class V2Listing {
     this.#path = top.path
     this.#options = options
     this.#style = { prefix: options.keyPrefix, quoter: new Quoter() }
-    const count = options.isRecursive ? top.bytes / NODE_BYTES : (top.children?.size ?? 0)
-    this.walkBytes = 2 * SLOT_BYTES * Math.ceil(count)
+    const count = options.isRecursive ? top.nodeCount : (top.children?.size ?? 0)
+    this.walkBytes = 2 * SLOT_BYTES * count
     this.#add(top, top.view(options.nowMs, options.path), true)
   }
 

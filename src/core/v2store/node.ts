@@ -41,6 +41,8 @@ export class TreeNode {
   heapIndex = NOT_IN_HEAP
   /** Approximate memory of this node and its descendants. Only the tree writes this. */
   bytes = 0
+  /** The number of descendants, plus one. Only the tree writes this. */
+  nodeCount = 0
 
   constructor(options: {
     readonly path: string

@@ -106,3 +106,18 @@ test('during a shortage of memory, the reservations grow by at most a quarter of
   budget.setShortOfMemory(false)
   expect(fitting()).toEqual([true, true])
 })
+
+test.each([
+  'before',
+  'during',
+])('a guaranteed reservation made %s a shortage leaves the other uses their capacity', (when) => {
+  const MEBIBYTE = 1024 ** 2
+  const budget = new MemoryBudget(1200 * MEBIBYTE)
+  const fitting = () => [200, 201].map((count) => budget.fits('output', count * MEBIBYTE))
+  budget.setShortOfMemory(when === 'during')
+  const release = budget.reserveGuaranteed('responses', 400 * MEBIBYTE)
+  budget.setShortOfMemory(true)
+  expect(fitting()).toEqual([true, false])
+  release()
+  expect([...fitting(), budget.bytesOf('responses')]).toEqual([true, false, 0])
+})

@@ -166,3 +166,13 @@ test('a quorum read in the Raft log is counted, and lists nothing', () => {
   quorumRead('/1/missing')
   expect(store.statisticsJson()).toContain('"getsSuccess":1,"getsFail":1')
 })
+
+test('the memory of a listing and of a frozen store does not depend on the values', () => {
+  const [small, large] = ['', 'v'.repeat(100_000)].map((Val) => {
+    const store = new V2Store()
+    applyV2Request(store, V2Request.create({ Method: 'PUT', Path: '/1/a/b', Val }), 0)
+    const all = { path: '/', nowMs: 0, isRecursive: true, isSorted: false }
+    return [store.frozenBytes, open(store, all)?.walkBytes]
+  })
+  expect(large).toEqual(small)
+})

@@ -16,23 +16,25 @@ export class BackendScans {
     this.#bytesEach = bytesEach
   }
 
-  /**
-   * Returns true if the call is admitted; `end` must follow, with the same `extraBytes`. Otherwise
-   * fails the call.
-   */
-  tryBegin(call: Pick<UnaryCall<unknown>, 'fail'>, extraBytes = 0): boolean {
-    const bytes = this.#bytesEach + extraBytes
-    if (this.#count === 0) this.#budget?.reserve('responses', bytes)
-    else if (this.#budget?.tryReserve('responses', bytes) === false) {
+  /** Admits the call and returns the function that ends its scan, or fails the call. */
+  tryBegin(call: Pick<UnaryCall<unknown>, 'fail'>, extraBytes: number): (() => void) | undefined {
+    const release = this.#tryReserve(this.#bytesEach + extraBytes)
+    if (release === undefined) {
       call.fail(outOfMemory('responses'))
-      return false
+      return undefined
     }
     this.#count++
-    return true
+    return () => {
+      this.#count--
+      release()
+    }
   }
 
-  end(extraBytes = 0): void {
-    this.#count--
-    this.#budget?.release('responses', this.#bytesEach + extraBytes)
+  #tryReserve(bytes: number): (() => void) | undefined {
+    const budget = this.#budget
+    if (budget === undefined) return () => undefined
+    if (this.#count === 0) return budget.reserveGuaranteed('responses', bytes)
+    if (!budget.tryReserve('responses', bytes)) return undefined
+    return () => budget.release('responses', bytes)
   }
 }

@@ -56,8 +56,8 @@ function serve(
     call.fail(failureOf(rejection))
     return
   }
-  const frozenBytes = v2.holdsOnlyClusterData ? 0 : v2.frozenBytes
-  if (!scans.tryBegin(call, frozenBytes)) return
+  const endScan = scans.tryBegin(call, v2.holdsOnlyClusterData ? 0 : v2.frozenBytes)
+  if (endScan === undefined) return
   // The storage version in the file. There is none before 3.6.
   const version = storageVersionText(membership.version) ?? ''
   const fail = (error: unknown): void => {
@@ -67,7 +67,7 @@ function serve(
   }
   const onOpened = (failure: Error | undefined, file: DatabaseFile | undefined): void => {
     if (file === undefined) {
-      scans.end(frozenBytes)
+      endScan()
       fail(failure)
       return
     }
@@ -83,7 +83,7 @@ function serve(
       .finally(() => {
         file.close()
         onClosed()
-        scans.end(frozenBytes)
+        endScan()
       })
   }
   const onCut = () => (v2.holdsOnlyClusterData ? undefined : v2.freeze())
