@@ -35,48 +35,63 @@ export function goFloat(value: number): string {
   return `${digits}e${exponent[0]}${exponent.slice(1).padStart(2, '0')}`
 }
 
-const escapeHelp = (text: string): string => text.replace(/\\/g, '\\\\').replace(/\n/g, '\\n')
+const escapeHelp = (text: string): string =>
+  /[\\\n]/.test(text) ? text.replace(/\\/g, '\\\\').replace(/\n/g, '\\n') : text
 const escapeLabel = (text: string): string =>
   /[\\\n"]/.test(text) ? escapeHelp(text).replace(/"/g, '\\"') : text
 
-const byText = (left: string, right: string): number => (left < right ? -1 : left > right ? 1 : 0)
+/** The order of names and of label values. */
+export const byText = (left: string, right: string): number =>
+  left < right ? -1 : left > right ? 1 : 0
 
-/** The lines of one family, with the series sorted by label values. */
-function familyText({ name, help, type, values }: MetricFamily): string {
-  let names: readonly string[] = []
-  const lines = values.map(({ metricName = name, labels, value }) => {
-    // The samples of a family rarely differ in their label names.
-    if (!hasNames(labels, names)) names = Object.keys(labels).filter(isUnbound).sort(byText)
-    let [key, pairs] = ['', '']
-    for (const label of names) {
-      key += `${labels[label]}\0`
-      pairs += `${pairs && ','}${label}="${escapeLabel(String(labels[label]))}"`
-    }
-    for (const label of BOUNDS) {
-      const bound = labels[label]
-      if (bound === undefined) continue
-      pairs += `${pairs && ','}${label}="${typeof bound === 'number' ? goFloat(bound) : bound}"`
-    }
-    return { key, text: `${metricName}${pairs && `{${pairs}}`} ${goFloat(value)}\n` }
-  })
-  lines.sort((left, right) => byText(left.key, right.key))
-  const body = lines.map(({ text }) => text).join('')
-  return `# HELP ${name} ${escapeHelp(help)}\n# TYPE ${name} ${type}\n${body}`
+const unboundNames = (labels: Labels): string[] =>
+  Object.keys(labels).filter(isUnbound).sort(byText)
+
+/** The line of a sample of the family `name`, up to its value. */
+export function samplePrefix(name: string, { metricName = name, labels }: MetricSample): string {
+  const pairs = unboundNames(labels).map((label) => `${label}="${escapeLabel(`${labels[label]}`)}"`)
+  for (const label of BOUNDS) {
+    const bound = labels[label]
+    if (bound !== undefined)
+      pairs.push(`${label}="${typeof bound === 'number' ? goFloat(bound) : bound}"`)
+  }
+  return pairs.length === 0 ? `${metricName} ` : `${metricName}{${pairs.join()}} `
 }
 
-function hasNames(labels: Labels, names: readonly string[]): boolean {
-  let count = 0
-  for (const label in labels) if (isUnbound(label)) count += names.includes(label) ? 1 : Number.NaN
-  return count === names.length
+/** The `HELP` and `TYPE` lines. */
+export const familyHeader = ({ name, help, type }: Omit<MetricFamily, 'values'>): string =>
+  `# HELP ${name} ${escapeHelp(help)}\n# TYPE ${name} ${type}\n`
+
+/** The lines of one family, with the series sorted by label values; empty without a sample. */
+function familyText(family: MetricFamily): string {
+  const { name, values } = family
+  let text = values.length === 0 ? '' : familyHeader(family)
+  for (const sample of values.length === 1 ? values : inLabelOrder(values))
+    text += `${samplePrefix(name, sample)}${goFloat(sample.value)}\n`
+  return text
+}
+
+function inLabelOrder(samples: readonly MetricSample[]): readonly MetricSample[] {
+  const keyOf = ({ labels }: MetricSample): string =>
+    unboundNames(labels).reduce((key, label) => `${key}${labels[label]}\0`, '')
+  return samples
+    .map((sample) => ({ sample, key: keyOf(sample) }))
+    .sort((left, right) => byText(left.key, right.key))
+    .map(({ sample }) => sample)
+}
+
+/** A family that formats itself. */
+interface FormattedFamily {
+  readonly name: string
+  text(): string
 }
 
 /** All families that have a sample, sorted by name. */
-export function metricsText(families: readonly MetricFamily[]): string {
-  return families
-    .filter(({ values }) => values.length > 0)
-    .sort((left, right) => byText(left.name, right.name))
-    .map(familyText)
-    .join('')
+export function metricsText(families: readonly (MetricFamily | FormattedFamily)[]): string {
+  let text = ''
+  for (const family of [...families].sort((left, right) => byText(left.name, right.name)))
+    text += 'text' in family ? family.text() : familyText(family)
+  return text
 }
 
 /** The current metric families of a registry. */

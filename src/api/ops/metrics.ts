@@ -1,13 +1,13 @@
-import { Counter, Gauge, Histogram, Registry } from 'prom-client'
+import { type Metric, Registry } from 'prom-client'
 import { invariant } from '../../base/invariant.js'
 import { SingleFlight } from '../../base/scheduling/single-flight.js'
 import { goRuntimeFamilies } from './go-runtime-metrics.js'
 import { FAMILIES, type Family, type MetricName } from './metric-families.js'
 import { familiesOf, metricsText } from './metrics-text.js'
-import { PlainHistogram } from './plain-histogram.js'
+import type { PlainHistogram } from './plain-histogram.js'
 import { collectProcessMetrics } from './process-metrics.js'
+import { type Labels, type Series, SeriesFamily } from './series-family.js'
 
-type Labels = Readonly<Record<string, string | number>>
 /** Node.js cannot query the limit. This is the value that Go reports for "unlimited". */
 const VIRTUAL_MEMORY_UNLIMITED = 2 ** 64
 
@@ -19,28 +19,35 @@ const nextIteration = (): Promise<void> => new Promise((resolve) => setImmediate
 let processRegistry: Registry | undefined
 
 /** Process metrics such as memory and CPU time are collected once and shared by all members. */
-function addProcessMetrics(registry: Registry): void {
+function processMetrics(): Registry {
   if (processRegistry === undefined) {
     processRegistry = new Registry()
     collectProcessMetrics(processRegistry)
   }
-  for (const { name } of processRegistry.getMetricsAsArray()) {
-    const metric = processRegistry.getSingleMetric(name)
+  return processRegistry
+}
+
+/** Adds a member's families to a program's registry, and the process metrics that it lacks. */
+function addToRegistry(registry: Registry, families: Iterable<SeriesFamily>): void {
+  for (const { name } of processMetrics().getMetricsAsArray()) {
+    const metric = processMetrics().getSingleMetric(name)
     const isKnown = registry.getSingleMetric(name) !== undefined
     if (metric !== undefined && !isKnown) registry.registerMetric(metric)
   }
+  // The type lists prom-client's own classes, but a registry needs only what a family has.
+  for (const family of families) registry.registerMetric(family as unknown as Metric)
 }
 
 /**
- * etcd's metrics on top of prom-client. Hot paths count in plain numbers, which an `onScrape`
- * callback copies here, so that metrics add no cost to a put.
+ * etcd's metrics. Hot paths count in plain numbers, which an `onScrape` callback copies here, so
+ * that metrics add no cost to a put.
  */
 export class Metrics {
-  readonly registry: Registry
-  readonly #counters = new Map<MetricName, Counter>()
-  readonly #gauges = new Map<MetricName, Gauge>()
-  readonly #histograms = new Map<MetricName, Histogram>()
-  readonly #plain = new Map<MetricName, { labels: Labels; histogram: PlainHistogram }[]>()
+  readonly #families = new Map<MetricName, SeriesFamily>()
+  /** The registry whose metrics a scrape shows. */
+  readonly #registry: Registry
+  /** The families that are not in `#registry`. */
+  readonly #unregistered: readonly SeriesFamily[]
   readonly #onScrape: (() => void)[] = []
   #scrapesInFlight = 0
   /** Concurrent scrapes share one rendering, which takes about a megabyte while it runs. */
@@ -53,30 +60,18 @@ export class Metrics {
   /** Each scrape filters and encodes the text, so each gets an event-loop iteration of its own. */
   #lastDelivery = Promise.resolve()
 
-  /** `registry` may already hold other metrics, but not those of another member. */
-  constructor(registry = new Registry()) {
-    this.registry = registry
-    addProcessMetrics(registry)
+  /**
+   * With a `registry`, a scrape shows that registry, with its default labels and its other metrics.
+   * These must not include the metrics of another member.
+   */
+  constructor(registry?: Registry) {
     // Starts observing GC pauses.
     goRuntimeFamilies()
-    for (const [key, family] of Object.entries(FAMILIES) as [MetricName, Family][]) {
-      const common = {
-        name: key,
-        help: family.help,
-        labelNames: [...(family.labels ?? [])],
-        registers: [this.registry],
-      }
-      switch (family.type) {
-        case 'counter':
-          this.#counters.set(key, new Counter(common))
-          break
-        case 'gauge':
-          this.#gauges.set(key, new Gauge(common))
-          break
-        default:
-          this.#histograms.set(key, new Histogram({ ...common, buckets: [...family.buckets] }))
-      }
-    }
+    for (const [name, family] of Object.entries(FAMILIES) as [MetricName, Family][])
+      this.#families.set(name, new SeriesFamily(name, family))
+    this.#registry = registry ?? processMetrics()
+    this.#unregistered = registry === undefined ? [...this.#families.values()] : []
+    if (registry !== undefined) addToRegistry(registry, this.#families.values())
     this.set('process_virtual_memory_max_bytes', VIRTUAL_MEMORY_UNLIMITED)
     for (const code of SCRAPE_CODES) this.add('promhttp_metric_handler_requests_total', 0, { code })
   }
@@ -86,55 +81,53 @@ export class Metrics {
     this.#onScrape.push(update)
   }
 
-  /** Returns a function that removes the callbacks and plain histograms that are added from now. */
+  /** Returns a function that removes the callbacks that are added from now. */
   checkpoint(): () => void {
     const callbackCount = this.#onScrape.length
-    const plain = [...this.#plain].map(([name, series]) => [name, [...series]] as const)
     return () => {
       this.#onScrape.length = callbackCount
-      this.#plain.clear()
-      for (const [name, series] of plain) this.#plain.set(name, [...series])
     }
   }
 
+  /** A series that can be updated without another lookup, until its family is cleared. */
+  series(name: MetricName, labels: Labels = {}): Series {
+    return this.#family(name).at(labels)
+  }
+
   add(name: MetricName, amount = 1, labels: Labels = {}): void {
-    const metric = this.#counters.get(name) ?? this.#gauges.get(name)
-    metric?.inc(labels, amount)
+    this.series(name, labels).value += amount
   }
 
   /** Sets a gauge, or sets a counter to a total that was counted elsewhere. */
   set(name: MetricName, value: number, labels: Labels = {}): void {
-    const total = this.#counters.get(name)
-    if (total === undefined) this.#gauges.get(name)?.set(labels, value)
-    else {
-      total.remove(labels)
-      total.inc(labels, value)
-    }
+    this.series(name, labels).value = value
   }
 
   /** Removes all series of a family whose label values change over time. */
   clear(name: MetricName): void {
-    ;(this.#counters.get(name) ?? this.#gauges.get(name))?.reset()
+    this.#family(name).clear()
   }
 
   observe(name: MetricName, value: number, labels: Labels = {}): void {
-    this.#histograms.get(name)?.observe(labels, value)
+    this.plainHistogram(name, labels).observe(value)
   }
 
-  /** Creates a histogram series that a hot path can update without prom-client's overhead. */
+  /** The histogram of a series, which a hot path can keep. */
   plainHistogram(name: MetricName, labels: Labels): PlainHistogram {
-    const family: Family = FAMILIES[name]
-    invariant(family.type === 'histogram', 'only a histogram has buckets')
-    const histogram = new PlainHistogram(family.buckets)
-    const series = this.#plain.get(name) ?? []
-    series.push({ labels, histogram })
-    this.#plain.set(name, series)
+    const { histogram } = this.series(name, labels)
+    invariant(histogram !== undefined, 'only a histogram has buckets')
     return histogram
   }
 
-  /** The series created by `plainHistogram`. */
+  /** The series of a histogram family. */
   plainSeries(name: MetricName): readonly { labels: Labels; histogram: PlainHistogram }[] {
-    return this.#plain.get(name) ?? []
+    return this.#family(name).series.filter(hasHistogram)
+  }
+
+  #family(name: MetricName): SeriesFamily {
+    const family = this.#families.get(name)
+    invariant(family !== undefined, 'every metric name has a family')
+    return family
   }
 
   /** The response body of a scrape. Also counts the scrape. */
@@ -156,20 +149,10 @@ export class Metrics {
   async #render(): Promise<string> {
     this.set('promhttp_metric_handler_requests_in_flight', this.#scrapesInFlight)
     for (const update of this.#onScrape) update()
-    const families = await familiesOf(this.registry)
-    return metricsText([
-      ...goRuntimeFamilies(),
-      ...families.map((family) => {
-        const series = this.#plain.get(family.name as MetricName) ?? []
-        const own = series.flatMap(({ labels, histogram }) =>
-          histogram.samples(family.name, labels),
-        )
-        // A family without labels has a single series, so the plain one replaces prom-client's.
-        const others = series.some(({ labels }) => Object.keys(labels).length === 0)
-          ? []
-          : family.values
-        return own.length === 0 ? family : { ...family, values: [...others, ...own] }
-      }),
-    ])
+    const registered = await familiesOf(this.#registry)
+    return metricsText([...goRuntimeFamilies(), ...registered, ...this.#unregistered])
   }
 }
+
+const hasHistogram = (series: Series): series is Series & { histogram: PlainHistogram } =>
+  series.histogram !== undefined

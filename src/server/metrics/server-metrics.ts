@@ -1,5 +1,6 @@
 import type { Metrics } from '../../api/ops/metrics.js'
 import type { PlainHistogram } from '../../api/ops/plain-histogram.js'
+import type { Series } from '../../api/ops/series-family.js'
 import { errors } from '../../base/errors.js'
 import { UNHEALTHY_REASONS } from '../../base/health-state.js'
 import { idToHex, NO_MEMBER } from '../../base/ids.js'
@@ -28,6 +29,8 @@ interface MethodCounts {
   readonly handled: number[]
   /** With `--metrics=extensive` only. */
   readonly durations: PlainHistogram | undefined
+  /** The series of `handled`, from the first scrape on. They are half of a scrape's lines. */
+  handledSeries: readonly Series[] | undefined
 }
 
 const TYPES = {
@@ -61,7 +64,8 @@ export class RpcCounts implements RpcObserver {
       const [, service = '', method = ''] = path.split('/')
       const labels = { grpc_type: TYPES[kind], grpc_service: service, grpc_method: method }
       const durations = extensive?.plainHistogram('grpc_server_handling_seconds', labels)
-      this.#methods.set(path, { labels, started: 0, received: 0, sent: 0, handled: [], durations })
+      const counts = { started: 0, received: 0, sent: 0, handled: [], handledSeries: undefined }
+      this.#methods.set(path, { labels, durations, ...counts })
     }
   }
 
@@ -123,16 +127,21 @@ export class RpcCounts implements RpcObserver {
     }
   }
 
+  /** Copies the counts. Every call must pass the same `metrics`. */
   writeTo(metrics: Metrics): void {
     this.#collectThreadCounts()
     metrics.set('etcd_network_client_grpc_received_bytes_total', this.#bytesReceived)
     metrics.set('etcd_network_client_grpc_sent_bytes_total', this.#bytesSent)
-    for (const { labels, started, received, sent, handled } of this.#methods.values()) {
+    for (const counts of this.#methods.values()) {
+      const { labels, started, received, sent, handled } = counts
       metrics.set('grpc_server_started_total', started, labels)
       metrics.set('grpc_server_msg_received_total', received, labels)
       metrics.set('grpc_server_msg_sent_total', sent, labels)
-      GRPC_CODES.forEach((grpc_code, status) => {
-        metrics.set('grpc_server_handled_total', handled[status] ?? 0, { ...labels, grpc_code })
+      counts.handledSeries ??= GRPC_CODES.map((grpc_code) =>
+        metrics.series('grpc_server_handled_total', { ...labels, grpc_code }),
+      )
+      counts.handledSeries.forEach((series, status) => {
+        series.value = handled[status] ?? 0
       })
     }
   }

@@ -1,6 +1,7 @@
 // Goal: dashboards and alerts for etcd find their series here. Method: compare our metric families
 // with those recorded from etcd 3.4.23 (test/golden/ops) and a list of those new in 3.5.
 import { readFileSync } from 'node:fs'
+import { Registry } from 'prom-client'
 import { describe, expect, test } from 'vitest'
 import { FAMILIES, type Family } from '../../../src/api/ops/metric-families.js'
 import { Metrics } from '../../../src/api/ops/metrics.js'
@@ -137,5 +138,45 @@ describe('Metrics', () => {
     metrics.onScrape(() => metrics.set('etcd_debugging_mvcc_keys_total', ++calls))
     expect(await metrics.text()).toContain('\netcd_debugging_mvcc_keys_total 1\n')
     expect(await metrics.text()).toContain('\netcd_debugging_mvcc_keys_total 2\n')
+  })
+
+  test('shows each change of a histogram, and new series in order', async () => {
+    const metrics = new Metrics()
+    const name = 'etcd_network_peer_round_trip_time_seconds'
+    const counts = async () => (await metrics.text()).match(new RegExp(`^${name}_count.*`, 'gm'))
+    const histogram = metrics.plainHistogram(name, { To: 'b' })
+    expect(await counts()).toEqual([`${name}_count{To="b"} 0`])
+    // This leaves the sum as it was.
+    histogram.observe(0)
+    expect(await counts()).toEqual([`${name}_count{To="b"} 1`])
+    histogram.add([2], 0)
+    metrics.observe(name, 1, { To: 'a' })
+    expect(await counts()).toEqual([`${name}_count{To="a"} 1`, `${name}_count{To="b"} 3`])
+  })
+
+  test('continues a histogram after a restart within the process', async () => {
+    const metrics = new Metrics()
+    const name = 'etcd_disk_wal_fsync_duration_seconds'
+    const restart = metrics.checkpoint()
+    metrics.plainHistogram(name, {}).observe(1)
+    restart()
+    metrics.plainHistogram(name, {}).observe(1)
+    expect((await metrics.text()).match(new RegExp(`^${name}_count.*`, 'gm'))).toEqual([
+      `${name}_count 2`,
+    ])
+  })
+
+  test("supports the default labels, the reset and the merge of a program's registry", async () => {
+    const registry = new Registry()
+    registry.setDefaultLabels({ app: 'a' })
+    const metrics = new Metrics(registry)
+    const name = 'etcd_disk_wal_fsync_duration_seconds'
+    const histogram = metrics.plainHistogram(name, {})
+    histogram.observe(1, 5)
+    registry.resetMetrics()
+    histogram.observe(1)
+    expect(await metrics.text()).toContain(`\n${name}_count{app="a"} 1\n`)
+    expect(await registry.metrics()).toContain(`\n${name}_count{app="a"} 1\n`)
+    expect(await Registry.merge([registry]).metrics()).toContain(`\n${name}_count 1\n`)
   })
 })
