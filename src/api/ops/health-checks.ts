@@ -20,6 +20,8 @@ export interface HealthSource {
   readonly isAuditBlocked?: (() => boolean) | undefined
   /** Reports why `/health` failed, with etcd's log message. */
   onUnhealthy(line: string, fields?: Readonly<Record<string, string>>): void
+  /** Called after each `/health` request with the response body. */
+  onHealthChecked(isHealthy: boolean, body: string): void
   /** One check of `livez` or `readyz` has run. */
   onChecked(endpoint: CheckEndpoint, check: string, isHealthy: boolean): void
   /** Reads one key from the MVCC store; rejects if the read fails. */

@@ -4,16 +4,11 @@ import { gzip } from 'node:zlib'
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify'
 import type { ConsoleStatus } from '../../base/console-status.js'
 import { acceptsGzip } from '../../net/http1/request/accept-encoding.js'
-import { sendNotAllowed, sendText } from '../../net/http1/response/fastify-reply.js'
-import { TEXT_TYPE } from '../../net/http1/response/send.js'
+import { parseTarget } from '../../net/http1/request/go-path.js'
+import { sendNotAllowed } from '../../net/http1/response/fastify-reply.js'
 import { publishedCommandLine } from '../../platform/process/command-line.js'
-import {
-  checkHealth,
-  type HealthSource,
-  LIVEZ_CHECKS,
-  readyzChecks,
-  runChecks,
-} from './health-checks.js'
+import type { HealthSource } from './health-checks.js'
+import { probeRoutes } from './probes.js'
 
 /** Runs in the thread pool, so that it does not block the event loop. */
 const gzipText = promisify<string, Buffer>(gzip)
@@ -42,19 +37,7 @@ export interface OpsSource extends HealthSource {
   /** The fields of `/debug/vars` other than `cmdline`. */
   debugVars(): Readonly<Record<string, unknown>>
   consoleStatus(): ConsoleStatus
-  /** Called after each `/health` request with the response body. */
-  onHealthChecked(isHealthy: boolean, body: string): void
 }
-
-const queryValues = (value: unknown): ReadonlySet<string> =>
-  new Set(
-    (Array.isArray(value) ? value : [value]).filter(
-      (word): word is string => typeof word === 'string',
-    ),
-  )
-
-type Query = Readonly<Record<string, unknown>>
-const queryOf = (request: FastifyRequest): Query => request.query as Query
 
 function getOnly(
   app: FastifyInstance,
@@ -76,52 +59,13 @@ export function registerHealthRoutes(app: FastifyInstance, source: OpsSource): v
     if (!acceptsGzip(request.headers['accept-encoding'])) return reply.send(text)
     return reply.header('Content-Encoding', 'gzip').send(await compress(text))
   })
-  getOnly(app, '/health', async (request, reply) => {
-    const query = queryOf(request)
-    const result = await checkHealth(
-      source,
-      queryValues(query.exclude),
-      query.serializable === 'true',
-    )
-    const body = JSON.stringify({ health: String(result.isHealthy), reason: result.reason })
-    source.onHealthChecked(result.isHealthy, body)
-    if (result.isHealthy) return reply.type(TEXT_TYPE).send(body)
-    return sendText(reply, 503, `${body}\n`)
-  })
-  for (const [endpoint, checks] of [
-    ['livez', LIVEZ_CHECKS],
-    ['readyz', readyzChecks(source)],
-  ] as const) {
-    const root = `/${endpoint}`
-    getOnly(app, root, (request, reply) => {
-      const { exclude, verbose } = queryOf(request)
-      return sendCheckz(
-        reply,
-        runChecks(source, checks, {
-          endpoint,
-          excluded: queryValues(exclude),
-          isVerbose: verbose !== undefined,
-        }),
-      )
+  for (const [path, probe] of probeRoutes(source)) {
+    getOnly(app, path, async (request, reply) => {
+      const { status, headers, body } = await probe(parseTarget(request.url)?.query ?? '')
+      for (let at = 0; at < headers.length; at += 2) reply.header(`${headers[at]}`, headers[at + 1])
+      return reply.code(status).send(body)
     })
-    for (const check of checks) {
-      getOnly(app, `${root}/${check.name}`, (request, reply) => {
-        const isVerbose = queryOf(request).verbose !== undefined
-        return sendCheckz(
-          reply,
-          runChecks(source, [check], { endpoint, excluded: new Set(), isVerbose }),
-        )
-      })
-    }
   }
-}
-
-async function sendCheckz(
-  reply: FastifyReply,
-  result: ReturnType<typeof runChecks>,
-): Promise<FastifyReply> {
-  const { isHealthy, text } = await result
-  return sendText(reply, isHealthy ? 200 : 503, text)
 }
 
 /** `/version` and `/debug/vars`. */

@@ -7,6 +7,7 @@ import type { Gateway } from '../../api/gateway/json-gateway.js'
 import { registerFrontPage } from '../../api/ops/front-page.js'
 import { type OpsSource, registerInfoRoutes } from '../../api/ops/ops-routes.js'
 import { registerProfileRoutes } from '../../api/ops/pprof-routes.js'
+import { probeRoutes } from '../../api/ops/probes.js'
 import type { V2Handler } from '../../api/v2/handler.js'
 import type { MemoryBudget } from '../../base/scheduling/memory-budget.js'
 import type { ServerConfig } from '../../config/server-config.js'
@@ -38,7 +39,7 @@ export interface ClientHttp {
 /**
  * Creates everything that clients reach over HTTP/1. A request that passes the access step goes to
  * the first of these that accepts it:
- * 1. the fast path, for simple v2 key requests and short gateway calls;
+ * 1. the fast path, for simple v2 key requests, short gateway calls and health checks;
  * 2. the WebSocket upgrade, for gateway streams;
  * 3. the other v2 requests, ahead of the router, which would reject some of them;
  * 4. the routes: front page, health, version, metrics, profiles, the gateway and the console.
@@ -67,11 +68,10 @@ export async function createClientHttp(options: ClientHttpOptions): Promise<Clie
     maybeHandleFirst: (request, response, headers) =>
       v2?.maybeHandle(request, response, headers) === true,
   })
-  const calls = gateway?.fastPathRoutes
-  if (v2 === undefined && calls === undefined) return { app, http1: serve }
   const shared = {
     keys: v2?.keys,
-    calls,
+    calls: gateway?.fastPathRoutes,
+    probes: probeRoutes(source),
     budget,
     openAnswers,
     fallback: serve,

@@ -29,7 +29,7 @@ import { HTTP_IDLE_MS } from '../serial-server.js'
 import { HeaderCache, headerText } from './header-cache.js'
 import { PartialRequest } from './partial-request.js'
 import { HEADERS_END, SimpleRequestParser, withEscapedTarget } from './request-parser.js'
-import type { PostRoutes, PrefixRoute } from './routes.js'
+import type { GetRoutes, PostRoutes, PrefixRoute, TextResponse } from './routes.js'
 
 /**
  * This much input may wait for its time without pausing the socket. A paused socket reserves
@@ -42,6 +42,8 @@ interface FastPathOptions {
   readonly keys: PrefixRoute | undefined
   /** Calls of the JSON gateway. */
   readonly calls?: PostRoutes | undefined
+  /** The health endpoints. */
+  readonly probes?: GetRoutes
   readonly access: HttpAccess
   /** Default: unlimited. */
   readonly budget?: MemoryBudget
@@ -63,6 +65,7 @@ const CHUNKED = `Transfer-Encoding: chunked${HEADERS_END}`
 class FastPath {
   readonly keys: PrefixRoute | undefined
   readonly calls: PostRoutes | undefined
+  readonly probes: GetRoutes
   readonly fallback: (socket: Duplex, rest: Buffer | undefined) => void
   readonly onRequest: FastPathOptions['onRequest']
   readonly budget: MemoryBudget
@@ -77,15 +80,17 @@ class FastPath {
     for (const connection of unflushed) connection.flushOutput()
   }
 
-  constructor({ keys, calls, access, budget, openAnswers, fallback, onRequest }: FastPathOptions) {
+  constructor(options: FastPathOptions) {
+    const { keys, calls, access, budget, openAnswers, fallback, onRequest } = options
     this.onRequest = onRequest
     this.openAnswers = openAnswers ?? new OpenResponses()
     this.budget = budget ?? new MemoryBudget()
     this.quantum = new SharedQuantum(setImmediate, this.budget.bytesMax)
     this.keys = keys
     this.calls = calls
+    this.probes = options.probes ?? new Map()
     this.fallback = fallback
-    this.parser = new SimpleRequestParser(access, keys?.prefix, calls?.paths)
+    this.parser = new SimpleRequestParser(access, keys?.prefix, calls?.paths, [...this.probes.keys()])
   }
 
   /**
@@ -263,7 +268,7 @@ class FastPathConnection implements Reply, ChunkWriter {
   }
 
   #next(bytes: Buffer): void {
-    const { calls, keys, parser, onRequest } = this.#fastPath
+    const { calls, keys, probes, parser, onRequest } = this.#fastPath
     const request = parser.parse(bytes)
     if (request === undefined) {
       this.#handOver()
@@ -279,8 +284,17 @@ class FastPathConnection implements Reply, ChunkWriter {
     if (request.isLast) this.#closedBy = 'request'
     const { method, target, baseHeaders, form, call } = request
     onRequest?.(this.#socket, parser.userAgent, call === undefined ? method : undefined)
-    if (call === undefined) keys?.respond({ method, target, reply: this, baseHeaders, form })
-    else calls?.respond(call.path, call.body, this, baseHeaders)
+    const probe = method === 'GET' ? probes.get(target.path) : undefined
+    if (call !== undefined) calls?.respond(call.path, call.body, this, baseHeaders)
+    else if (probe !== undefined) this.#sendLater(probe(target.query), baseHeaders)
+    else keys?.respond({ method, target, reply: this, baseHeaders, form })
+  }
+
+  #sendLater(response: Promise<TextResponse>, baseHeaders: HeaderList): void {
+    response.then(
+      ({ status, headers, body }) => this.send(status, baseHeaders, headers, body),
+      () => this.drop(),
+    )
   }
 
   /** Many clients send the headers and the body in separate writes. */

@@ -40,22 +40,41 @@ interface SimpleRequest {
   readonly length: number
 }
 
+/** The start of a request line: a method and a path. */
+interface LineStart {
+  readonly method: string
+  readonly path: string
+  /** Whether the paths below `path` match too. */
+  readonly isPrefix: boolean
+  readonly text: string
+}
+
+function lineStart(method: string, path: string, isPrefix: boolean): LineStart {
+  return { method, path, isPrefix, text: `${method} ${path}` }
+}
+
 export class SimpleRequestParser {
   readonly #access: HttpAccess
-  readonly #prefixLength: number
-  readonly #lineStarts: readonly Readonly<{ method: string; start: string }>[]
+  readonly #lineStarts: readonly LineStart[]
   readonly #calls: ReadonlyMap<string, string>
   #block = ''
   #fields: SimpleHeaders | undefined
 
-  /** `prefix` is that of the prefix route, if any; `callPaths` are the POST routes. */
-  constructor(access: HttpAccess, prefix: string | undefined, callPaths: readonly string[] = []) {
+  /** The arguments after `access` are the paths of the prefix route, if any, and of the others. */
+  constructor(
+    access: HttpAccess,
+    prefix: string | undefined,
+    callPaths: readonly string[] = [],
+    getPaths: readonly string[] = [],
+  ) {
     this.#access = access
-    this.#prefixLength = prefix?.length ?? 0
-    this.#lineStarts =
-      prefix === undefined
-        ? []
-        : METHODS.map((method) => ({ method, start: `${method} ${prefix}` }))
+    this.#lineStarts = [
+      ...(prefix === undefined ? [] : METHODS.map((method) => lineStart(method, prefix, true))),
+      // A path may start with a shorter one.
+      ...getPaths
+        .toSorted((left, right) => right.length - left.length)
+        .map((path) => lineStart('GET', path, false)),
+    ]
     this.#calls = new Map(callPaths.map((path) => [callLine(path), path]))
   }
 
@@ -65,15 +84,13 @@ export class SimpleRequestParser {
    */
   parse(bytes: Buffer): SimpleRequest | undefined {
     const text = bytes.toString('latin1', 0, Math.min(bytes.length, FAST_PATH_HEADER_BYTES_MAX))
-    const method = this.#methodOf(text)
-    if (method === undefined) return this.#parseCall(text, bytes)
+    const start = this.#lineStartOf(text)
+    if (start === undefined) return this.#parseCall(text, bytes)
+    const { method } = start
     const lineEnd = text.indexOf('\r\n')
     const headEnd = text.indexOf(HEADERS_END, lineEnd)
     if (headEnd <= lineEnd || !text.startsWith(VERSION, lineEnd - VERSION.length)) return undefined
-    const target = plainTarget(
-      text.slice(method.length + 1, lineEnd - VERSION.length),
-      this.#prefixLength,
-    )
+    const target = plainTarget(text.slice(method.length + 1, lineEnd - VERSION.length), start)
     const fields = this.#fieldsOf(text.slice(lineEnd + 2, headEnd))
     if (target === undefined || fields === undefined) return undefined
     const baseHeaders = this.#access(fields.host)
@@ -131,8 +148,8 @@ export class SimpleRequestParser {
     return this.#fields
   }
 
-  #methodOf(text: string): string | undefined {
-    for (const { method, start } of this.#lineStarts) if (text.startsWith(start)) return method
+  #lineStartOf(text: string): LineStart | undefined {
+    for (const start of this.#lineStarts) if (text.startsWith(start.text)) return start
     return undefined
   }
 }
@@ -140,11 +157,11 @@ export class SimpleRequestParser {
 /** The common case: a path that needs no decoding or cleaning and has no query. */
 const PLAIN_PATH = /^(?:\/[\w~!$&'()*+,:;=@-][\w~!$&'()*+,:;=@.-]*)*\/?$/
 
-/** The target, if its path is clean and its prefix ends at a segment boundary. */
-function plainTarget(raw: string, prefixLength: number): Target | undefined {
+/** The target, if its path is clean and is the route's path, or below its prefix. */
+function plainTarget(raw: string, { path, isPrefix }: LineStart): Target | undefined {
   const target = PLAIN_PATH.test(raw) ? { path: raw, query: '', hasQuery: false } : cleanTarget(raw)
-  const next = target?.path.charAt(prefixLength)
-  return next === '' || next === '/' ? target : undefined
+  const next = target?.path.charAt(path.length)
+  return next === '' || (isPrefix && next === '/') ? target : undefined
 }
 
 /** Decodes a target; `undefined` if it is malformed or needs a redirect to its clean form. */

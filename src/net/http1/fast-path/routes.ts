@@ -29,3 +29,13 @@ export interface PostRoutes {
   /** `body` is decoded as latin1. */
   respond(path: string, body: string, reply: Reply, baseHeaders: HeaderList): void
 }
+
+/** A complete response. */
+export interface TextResponse {
+  readonly status: number
+  readonly headers: HeaderList
+  readonly body: string
+}
+
+/** Serves GET requests to fixed paths, given their query. They too must finish soon. */
+export type GetRoutes = ReadonlyMap<string, (query: string) => Promise<TextResponse>>

@@ -8,6 +8,11 @@ export type HeaderList = readonly string[]
 
 export const JSON_TYPE = 'application/json'
 export const TEXT_TYPE = 'text/plain; charset=utf-8'
+/** The headers that Go's http.Error sets. */
+export const ERROR_TEXT_HEADERS: HeaderList = [
+  ['Content-Type', TEXT_TYPE],
+  ['X-Content-Type-Options', 'nosniff'],
+].flat()
 /** For streams. nginx would otherwise hold back the end of a long message until the next one. */
 export const NO_PROXY_BUFFERING: HeaderList = ['X-Accel-Buffering', 'no']
 
@@ -96,8 +101,7 @@ export function sendTextResponse(
   headers: HeaderList,
   text: string,
 ): void {
-  const type = ['Content-Type', TEXT_TYPE, 'X-Content-Type-Options', 'nosniff']
-  sendResponse(response, status, [...headers, ...type], `${text}\n`)
+  sendResponse(response, status, [...headers, ...ERROR_TEXT_HEADERS], `${text}\n`)
 }
 
 /** 405 with the allowed methods. */

@@ -1,5 +1,5 @@
-// Goal: the idle timeout never cuts off a response. Method: a fake clock, and a socket whose writes
-// complete when the test says so.
+// Goal: the idle timeout never cuts off a response, and a GET route serves only its own path.
+// Method: a fake clock, and sockets whose writes the test receives.
 import type { Socket } from 'node:net'
 import { Duplex } from 'node:stream'
 import { expect, onTestFinished, test, vi } from 'vitest'
@@ -29,4 +29,36 @@ test('a connection is idle only once its response has been sent', async () => {
   completeWrite()
   vi.advanceTimersByTime(HTTP_IDLE_MS)
   expect(socket.destroyed).toBe(true)
+})
+
+test.each([
+  ['GET /readyz', 'all:'],
+  ['GET /readyz?exclude=a&verbose', 'all:exclude=a&verbose'],
+  ['GET /readyz/one', 'one:'],
+  ['GET /readyz/', 'fallback'],
+  ['GET /readyz/other', 'fallback'],
+  ['GET /readyzz', 'fallback'],
+  ['POST /readyz', 'fallback'],
+])('%s is served by %s', async (start, expected) => {
+  const socket = new Duplex({ read: () => undefined })
+  onTestFinished(() => void socket.destroy())
+  const probe = (name: string) => async (query: string) => ({
+    status: 503,
+    headers: [],
+    body: `${name}:${query}`,
+  })
+  const outcome = new Promise<string | undefined>((resolve) => {
+    socket._write = (chunk) => resolve(/^HTTP\/1.1 503 .*\r\n\r\n(.*)$/s.exec(String(chunk))?.[1])
+    createFastPath({
+      keys: undefined,
+      probes: new Map([
+        ['/readyz', probe('all')],
+        ['/readyz/one', probe('one')],
+      ]),
+      access: () => [],
+      fallback: () => resolve('fallback'),
+    })(socket as Socket)
+  })
+  socket.push(`${start} HTTP/1.1\r\nHost: localhost\r\n\r\n`)
+  expect(await outcome).toBe(expected)
 })
