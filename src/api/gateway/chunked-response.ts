@@ -16,7 +16,8 @@ import { ChunkedJsonEncoder } from './json-response.js'
 
 /** Go's HTTP server declares the length of a body up to this size. */
 const UNCHUNKED_LENGTH_MAX = 2048
-const NO_LISTENER: ChunkListener = { onClosed: () => undefined, onDrained: () => undefined }
+/** For a chunked response that is written at once. */
+export const NO_LISTENER: ChunkListener = { onClosed: () => undefined, onDrained: () => undefined }
 
 export type JsonReply = Pick<Reply, 'socket' | 'send' | 'beginChunked' | 'drop'>
 

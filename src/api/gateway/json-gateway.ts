@@ -22,6 +22,7 @@ import { type HttpCall, HttpExchange } from './http-exchange.js'
 import { JsonError } from './json-parser.js'
 import { encodeRequestShared } from './json-request.js'
 import { messageText } from './json-response.js'
+import { isSingleRequest, sendRenewal, sendRenewalFailure } from './keep-alive-response.js'
 import { OpenCalls } from './open-calls.js'
 import { openApiDocument } from './openapi.js'
 import { METHOD_OF_PATH } from './paths.js'
@@ -45,7 +46,8 @@ export interface GatewayOptions {
 const JSON_BYTES_PER_BYTE = 2
 const JSON_BYTES_MORE = 64 * 1024
 
-const FAST_PATH_ROUTES = ['kv/range', 'kv/put', 'kv/deleterange', 'kv/txn']
+const KEEP_ALIVE = 'lease/keepalive'
+const FAST_PATH_ROUTES = ['kv/range', 'kv/put', 'kv/deleterange', 'kv/txn', KEEP_ALIVE]
 
 /** A method whose requests are already encoded, and whose responses are decoded to JSON. */
 type JsonMethod = CalledMethod<Uint8Array, string>
@@ -87,6 +89,7 @@ export class Gateway {
     const paths = FAST_PATH_ROUTES.flatMap((path) => [`/v3/${path}`, `/v3beta/${path}`])
     return {
       paths,
+      accepts: (path, body) => !path.endsWith(KEEP_ALIVE) || isSingleRequest(body),
       respond: (path, body, reply, baseHeaders) =>
         this.#serveFastPath(path, body, reply, baseHeaders),
     }
@@ -160,6 +163,7 @@ export class Gateway {
       checkSize(borrowed, this.#options.receiveBytesMax)
       const slots = this.#slots
       const destination = { reply, baseHeaders, hasChunks: true }
+      const isKeepAlive = method.kind !== 'unary'
       const callbacks: ResponseReceiver = {
         resolve: (response) => {
           slots.release()
@@ -173,7 +177,8 @@ export class Gateway {
             fail(error)
             return
           }
-          sendJson(destination, text)
+          if (isKeepAlive) sendRenewal(reply, baseHeaders, text)
+          else sendJson(destination, text)
         },
         resolveChunks: (chunks) => {
           slots.release()
@@ -181,7 +186,8 @@ export class Gateway {
         },
         reject: (error) => {
           slots.release()
-          fail(error)
+          if (isKeepAlive) sendRenewalFailure(reply, baseHeaders, error)
+          else fail(error)
         },
       }
       const { channel } = this.#options

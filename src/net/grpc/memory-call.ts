@@ -108,6 +108,12 @@ export class MemoryCall extends ServerCall {
     return Promise.resolve()
   }
 
+  /** Sends the only request. A request stream ends with it. */
+  writeOnly(bytes: Uint8Array): void {
+    this.#deliver(bytes)
+    if (this.method.kind === 'bidi-stream') this.#deliver(undefined)
+  }
+
   /** The next response; undefined after the last. Rejects if the call has failed. */
   read(): Promise<Uint8Array | undefined> {
     this.#countOutput()

@@ -59,7 +59,10 @@ export class MemoryChannel implements ClientChannel {
     throw new RpcError({ status: STATUS.INTERNAL, message: 'the call ended without a response' })
   }
 
-  /** A unary call without promises, for hot paths. Exactly one callback of `receiver` runs. */
+  /**
+   * A call with one request and one response, without promises, for hot paths. Exactly one callback
+   * of `receiver` runs.
+   */
   unaryWithCallbacks(
     path: string,
     request: Uint8Array,
@@ -68,7 +71,7 @@ export class MemoryChannel implements ClientChannel {
   ): void {
     const call = this.#begin(path, options)
     call.readWith(receiver)
-    call.write(request)
+    call.writeOnly(request)
   }
 
   /** A client-streaming, server-streaming or bidirectional call. */

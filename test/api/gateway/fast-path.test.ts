@@ -3,7 +3,7 @@
 // leaves to Node.
 import { connect } from 'node:net'
 import { PassThrough } from 'node:stream'
-import { afterAll, beforeAll, expect, test } from 'vitest'
+import { afterAll, beforeAll, expect, onTestFinished, test, vi } from 'vitest'
 import { Gateway } from '../../../src/api/gateway/json-gateway.js'
 import type { Reply } from '../../../src/net/http1/response/reply.js'
 import { type LocalGateway, startLocalGateway } from './local-gateway.js'
@@ -25,6 +25,7 @@ async function answerTo(...pieces: readonly string[]): Promise<string> {
       text += chunk
       const [head = '', body] = text.split('\r\n\r\n')
       const length = Number(/content-length: (\d+)/i.exec(head)?.[1])
+      if (text.endsWith('\r\n0\r\n\r\n')) resolve()
       if (body !== undefined && Buffer.byteLength(body) === length) resolve()
     })
   })
@@ -52,6 +53,11 @@ test.each([
   ['/v3/kv/put', '{"value":"Zm9v"}'],
   ['/v3/kv/txn', '{"success":[{"request_range":{"key":"Zm9v"}}]}'],
   ['/v3/kv/deleterange', '{"key":"Zm9v"}', 'Authorization: Bearer x.1\r\n'],
+  ['/v3/lease/keepalive', '{"ID":"7"}'],
+  ['/v3beta/lease/keepalive', ' {"ID": 7, "other": 1}\n'],
+  ['/v3/lease/keepalive', '{}', 'Connection: close\r\n'],
+  ['/v3/lease/keepalive', '{"ID":"x"}'],
+  ['/v3/lease/keepalive', '{"ID":"}'],
 ])('%s %s', async (path, body, more = '') => {
   const head = requestHead(path, body, more)
   const before = gateway.toNode
@@ -61,6 +67,28 @@ test.each([
   const byNode = requestHead(path, body, `${more}Grpc-Metadata-A: b\r\n`)
   expect(await answerTo(byNode + body)).toBe(whole)
   expect(gateway.toNode).toBe(before + 1)
+})
+
+test.each([
+  ['', 0],
+  ['{"ID":"7"}{"ID":"8"}', 2],
+  ['{"ID":"7"}\n{"ID":', 1],
+])('a keep-alive with the body %j is a stream of %i responses', async (body, count) => {
+  const before = gateway.toNode
+  const text = await answerTo(requestHead('/v3/lease/keepalive', body) + body)
+  expect(text.split('{"result":')).toHaveLength(count + 1)
+  expect(gateway.toNode).toBe(before + 1)
+})
+
+test("a failed keep-alive is the same error line as in Node's server", async () => {
+  const renew = vi.spyOn(gateway.local.member, 'renewLease')
+  onTestFinished(() => renew.mockRestore())
+  renew.mockImplementation((_, done) => done({ kind: 'failed', code: 'NO_LEADER' }))
+  const body = '{"ID":"7"}'
+  const text = await answerTo(requestHead('/v3/lease/keepalive', body) + body)
+  expect(text).toMatch(/^HTTP.1.1 503 .*chunked\r\n\r\n\w+\r\n\{"error":/s)
+  const byNode = requestHead('/v3/lease/keepalive', body, 'Grpc-Metadata-A: b\r\n')
+  expect(await answerTo(byNode + body)).toBe(text)
 })
 
 test('the fast path serves fetch, which sends header and body separately', async () => {

@@ -3,7 +3,7 @@
 // in-memory member whose gate is closed.
 import { once } from 'node:events'
 import { connect } from 'node:net'
-import { expect, onTestFinished, test } from 'vitest'
+import { expect, onTestFinished, test, vi } from 'vitest'
 import { FullDiskGate } from '../../../src/api/v3/redirect/full-disk-gate.js'
 import { errors } from '../../../src/base/errors.js'
 import { startLocalGateway } from './local-gateway.js'
@@ -41,4 +41,23 @@ test.each([
     body: KEY,
   })
   expect(await put.json()).toMatchObject({ header: { revision: '2' } })
+})
+
+test.each([
+  ['the fast path', ''],
+  ["Node's server", TO_NODE],
+])('%s cuts off a rejected keep-alive after its error line', async (_, more) => {
+  const gateway = await startLocalGateway({ onError: (error) => expect(error).toBeUndefined() })
+  onTestFinished(() => gateway.stop())
+  vi.spyOn(gateway.local.member, 'renewLease').mockImplementation((_id, done) =>
+    setImmediate(() => done({ kind: 'failed', code: 'DISK_FULL' })),
+  )
+  const socket = connect(gateway.port, '127.0.0.1')
+  let text = ''
+  socket.on('data', (chunk) => (text += chunk))
+  socket.write(request('lease/keepalive', '{"ID":"7"}', more))
+  await once(socket, 'close')
+  expect(text).toMatch(/^HTTP.1.1 503 .*\r\nConnection: close\r\n.*\{"error":[^\r]*\}\n\r\n$/s)
+  expect(text).toContain(errors.DISK_FULL.message)
+  expect(gateway.toNode).toBe(more === '' ? 0 : 1)
 })

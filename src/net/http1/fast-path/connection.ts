@@ -26,7 +26,7 @@ import {
 } from '../response/reply.js'
 import type { HeaderList } from '../response/send.js'
 import { HTTP_IDLE_MS } from '../serial-server.js'
-import { HeaderCache, headerText } from './header-cache.js'
+import { HeaderCache } from './header-cache.js'
 import { PartialRequest } from './partial-request.js'
 import { HEADERS_END, SimpleRequestParser, withEscapedTarget } from './request-parser.js'
 import type { GetRoutes, PostRoutes, PrefixRoute, TextResponse } from './routes.js'
@@ -90,7 +90,9 @@ class FastPath {
     this.calls = calls
     this.probes = options.probes ?? new Map()
     this.fallback = fallback
-    this.parser = new SimpleRequestParser(access, keys?.prefix, calls?.paths, [...this.probes.keys()])
+    this.parser = new SimpleRequestParser(access, keys?.prefix, calls?.paths, [
+      ...this.probes.keys(),
+    ])
   }
 
   /**
@@ -278,6 +280,10 @@ class FastPathConnection implements Reply, ChunkWriter {
       this.#awaitBody(bytes, request.length)
       return
     }
+    if (request.call !== undefined && !calls?.accepts(request.call.path, request.call.body)) {
+      this.#handOver()
+      return
+    }
     this.#rest = request.length < bytes.length ? bytes.subarray(request.length) : undefined
     this.#state = 'responding'
     this.#authorization = request.authorization
@@ -390,9 +396,12 @@ class FastPathConnection implements Reply, ChunkWriter {
     baseHeaders: HeaderList,
     head: IndexHeaders | HeaderList,
     listener: ChunkListener,
+    status = 200,
   ): ChunkWriter {
     const { headerCache } = this.#fastPath
-    const start = `${headerCache.start(200, baseHeaders)}${headerText(toHeaderList(head))}`
+    const more = toHeaderList(head)
+    if (more.includes('Connection')) this.#closedBy = 'response'
+    const start = `${headerCache.start(status, baseHeaders)}${headerCache.lines(more)}`
     this.#outgoing += `${start}${headerCache.date}${this.#closeLine}${CHUNKED}`
     this.#listener = listener
     this.#isFinite = true

@@ -10,7 +10,7 @@ const STATUS_LINES = new Map(
 )
 
 /** Formats headers as lines that end in CRLF. */
-export function headerText(headers: HeaderList): string {
+function headerText(headers: HeaderList): string {
   let text = ''
   for (let at = 0; at + 1 < headers.length; at += 2)
     text += `${headers[at]}: ${headers[at + 1]}\r\n`

@@ -26,6 +26,8 @@ export interface PrefixRoute {
 /** Serves POST requests to fixed paths. They must finish soon even if the client disconnects. */
 export interface PostRoutes {
   readonly paths: readonly string[]
+  /** Whether `respond` can serve this body. Otherwise the request goes to Node's server. */
+  accepts(path: string, body: string): boolean
   /** `body` is decoded as latin1. */
   respond(path: string, body: string, reply: Reply, baseHeaders: HeaderList): void
 }

@@ -69,11 +69,15 @@ export interface Reply extends Requester {
    * are sent with the first chunk or by `flush`.
    */
   beginWatch(baseHeaders: HeaderList, indexes: IndexHeaders, listener: ChunkListener): ChunkWriter
-  /** Begins a finite chunked response, which a client still receives after a half-close. */
+  /**
+   * Begins a finite chunked response, which a client still receives after a half-close. The default
+   * status is 200.
+   */
   beginChunked(
     baseHeaders: HeaderList,
     headers: IndexHeaders | HeaderList,
     listener: ChunkListener,
+    status?: number,
   ): ChunkWriter
 }
 
@@ -142,9 +146,10 @@ export class NodeReply implements Reply, ChunkWriter {
     baseHeaders: HeaderList,
     headers: IndexHeaders | HeaderList,
     listener: ChunkListener,
+    status = 200,
   ): ChunkWriter {
     const { response } = this
-    beginResponse(response, 200, [...baseHeaders, ...toHeaderList(headers)])
+    beginResponse(response, status, [...baseHeaders, ...toHeaderList(headers)])
     response.once('close', () => listener.onClosed())
     response.on('drain', () => listener.onDrained())
     return this
