@@ -23,13 +23,16 @@ const NOT_ALLOWED = 'client certificate authentication failed'
 /** A longer distinguished name is truncated, characters. */
 const NAME_LENGTH_MAX = 200
 
-/** A subject or an issuer as `O=example,CN=app`. Node.js omits an empty name. */
-export function distinguishedName(name: object | undefined): string {
-  const attributes = Object.entries(name ?? {}).flatMap(([type, values]) =>
-    [values].flat().map((value) => `${type}=${value}`),
+/** In a name of `X509Certificate`: an escaped character, or the separator of two attributes. */
+const NAME_SYNTAX = /\\([0-9A-F]{2})|\\(.)|\n| \+ /g
+
+/** A subject or an issuer of `X509Certificate` as `O=example,CN=app`. An empty one is undefined. */
+export function distinguishedName(name: string | undefined): string {
+  const plain = (name ?? '').replace(NAME_SYNTAX, (_, hex?: string, escaped?: string) =>
+    hex === undefined ? (escaped ?? ',') : String.fromCharCode(Number.parseInt(hex, 16)),
   )
   // The copy lets go of the rest, and replaces half a surrogate pair.
-  return Buffer.from(attributes.join().slice(0, NAME_LENGTH_MAX)).toString()
+  return Buffer.from(plain.slice(0, NAME_LENGTH_MAX)).toString()
 }
 
 /**

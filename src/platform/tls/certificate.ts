@@ -40,6 +40,16 @@ const STRING = { utf8: 0x0c, numeric: 0x12, printable: 0x13, t61: 0x14, ia5: 0x1
 const [VERSION, ISSUER_ID, SUBJECT_ID, EXTENSIONS] = [0xa0, 0x81, 0x82, 0xa3]
 const UNCOMPRESSED_POINT = 4
 
+/** OpenSSL's view of the certificates that `derOf` has returned, until they are parsed. */
+const parsedByOpenssl = new WeakMap<Buffer, X509Certificate>()
+
+/** The DER of a certificate. The first `parseCertificate` of it reuses OpenSSL's work. */
+export function derOf(x509: X509Certificate): Buffer {
+  const { raw } = x509
+  parsedByOpenssl.set(raw, x509)
+  return raw
+}
+
 /** Throws if Go cannot parse the certificate, except for a negative serial number. */
 export function parseCertificate(raw: Buffer): Certificate {
   const whole = DerValue.of(raw)
@@ -60,7 +70,9 @@ export function parseCertificate(raw: Buffer): Certificate {
   commonNameIn(issuer)
   for (const tag of [ISSUER_ID, SUBJECT_ID]) take(optional, tag)
   const extensions = version === 3 ? take(optional, EXTENSIONS) : undefined
-  let x509: X509Certificate | undefined
+  let x509 = parsedByOpenssl.get(raw)
+  // An open connection keeps `raw`.
+  parsedByOpenssl.delete(raw)
   return {
     raw,
     x509: () => {

@@ -36,17 +36,13 @@ interface VerifiedClient {
   readonly trust: Trust
   readonly commonNames: readonly string[]
   readonly firstToExpire: Pick<Certificate, 'notBeforeMs' | 'notAfterMs'>
-  readonly summary: Omit<ClientCertificate, 'subject' | 'issuer'>
+  readonly summary: ClientCertificate
 }
 const verifiedClients = new WeakMap<TLSSocket, VerifiedClient>()
-const leafNames = new WeakMap<TLSSocket, Pick<ClientCertificate, 'subject' | 'issuer'>>()
 
 /** A client's verified certificate, as operators see it; undefined if it has none. */
-export function verifiedClientCertificate(socket: TLSSocket): ClientCertificate | undefined {
-  const names = leafNames.get(socket)
-  const summary = verifiedClients.get(socket)?.summary
-  return names && summary && { ...names, ...summary }
-}
+export const verifiedClientCertificate = (socket: TLSSocket): ClientCertificate | undefined =>
+  verifiedClients.get(socket)?.summary
 
 /** The common names in a client's verified chain, leaf first; empty if it has none. */
 export const verifiedCommonNames = (socket: TLSSocket): readonly string[] =>
@@ -76,26 +72,20 @@ export class ClientVerifier {
    * `requestCert` and without `rejectUnauthorized`.
    */
   verify(socket: TLSSocket): VerificationFailure | undefined {
-    const leaf = socket.getPeerCertificate()
-    if (Object.keys(leaf).length === 0) {
-      const isTls13 = socket.getProtocol() === 'TLSv1.3'
-      const alert = isTls13 ? ALERT.certificateRequired : ALERT.handshakeFailure
-      return { reason: "tls: client didn't provide a certificate", alert }
-    }
-    const { subject, issuer } = leaf
-    leafNames.set(socket, {
-      subject: distinguishedName(subject),
-      issuer: distinguishedName(issuer),
-    })
     // Where reading the presented chain leaks memory, try the linked chain first. It nearly always
     // suffices, but only the presented chain can justify a rejection.
     const triesLinked = presentedChainLeaks() && !this.#rules.hasHadIssuerCycle()
     const isAccepted = triesLinked && this.#acceptsLinkedChain(socket)
+    if (!isAccepted && presentedChain(socket).length === 0) {
+      const isTls13 = socket.getProtocol() === 'TLSv1.3'
+      const alert = isTls13 ? ALERT.certificateRequired : ALERT.handshakeFailure
+      return { reason: "tls: client didn't provide a certificate", alert }
+    }
     const failure = isAccepted ? undefined : this.#verifyChain(socket, presentedChain(socket))
     // Read the names only if there is an allowlist, because that parses the certificate a second
     // time.
     if (failure !== undefined || !hasAllowlist(this.#rules)) return failure
-    const reason = nameProblem(namesOf(leaf), this.#rules)
+    const reason = nameProblem(namesOf(socket.getPeerCertificate()), this.#rules)
     return reason === undefined ? undefined : { reason, alert: ALERT.badCertificate }
   }
 
@@ -166,6 +156,8 @@ export class ClientVerifier {
       commonNames,
       firstToExpire: { notBeforeMs, notAfterMs },
       summary: {
+        subject: distinguishedName(leaf?.x509().subject),
+        issuer: distinguishedName(leaf?.x509().issuer),
         serial: leaf?.serial ?? '',
         notAfterMs: leaf?.notAfterMs ?? 0,
         // A certificate that is in the CA file stands for its own issuer.

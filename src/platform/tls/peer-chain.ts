@@ -1,6 +1,7 @@
 /** Reads the certificates that the other side of a TLS connection has presented. */
 import type { X509Certificate } from 'node:crypto'
 import type { DetailedPeerCertificate, TLSSocket } from 'node:tls'
+import { derOf } from './certificate.js'
 
 /** Certificates that are read from one peer. Further ones are ignored. */
 const PRESENTED_MAX = 16
@@ -62,7 +63,7 @@ export function presentedChain(socket: TLSSocket): readonly Buffer[] {
   const chain: Buffer[] = []
   let one = socket.getPeerX509Certificate()
   for (; one !== undefined && chain.length < PRESENTED_MAX; one = one.issuerCertificate) {
-    chain.push(one.raw)
+    chain.push(derOf(one))
   }
   if (chain.length > 1) hasLeaked ??= !socket.getPeerX509Certificate()?.issuerCertificate
   presentedChains.set(socket, chain)

@@ -1,14 +1,16 @@
 // Goal: certificate names are matched as in Go. Method: names and hosts that differ in one detail,
 // in the form that Node.js reports them.
+import { X509Certificate } from 'node:crypto'
 import type { PeerCertificate } from 'node:tls'
 import { expect, test } from 'vitest'
 import {
   addressProblem,
+  distinguishedName,
   matchesHost,
   nameProblem,
   namesOf,
 } from '../../../src/platform/tls/certificate-names.js'
-import { peerCertificate } from './issuer.js'
+import { issue, peerCertificate } from './issuer.js'
 
 const names = (dnsNames: readonly string[], ipAddresses: readonly string[] = [], CN = '') => ({
   commonName: CN,
@@ -23,6 +25,12 @@ test('names are extracted from a peer certificate', () => {
   expect(namesOf(peerCertificate({}, text))).toEqual(
     names(['a.example', '*.b.example'], ['10.0.0.1', '::1']),
   )
+})
+
+test('a distinguished name is shown without escapes', async () => {
+  const { cert } = await issue('', { commonName: '"é, a + b\t", O=c+OU=d' })
+  expect(distinguishedName(new X509Certificate(cert).subject)).toBe('CN=é, a + b\t,O=c,OU=d')
+  expect(distinguishedName(undefined)).toBe('')
 })
 
 test.each([
