@@ -14,7 +14,7 @@ import { setTimeout } from '../timers.js'
 import { PasswordCache } from './password-cache.js'
 import { type JobResult, PasswordQueue, type SharedJob } from './password-queue.js'
 
-/** Thread limit. One CPU core is also left to the main thread. */
+/** Thread limit. */
 const PASSWORD_THREADS_MAX = 4
 /** How long an idle thread is kept, ms. */
 const PASSWORD_THREAD_IDLE_MS = 30_000
@@ -23,10 +23,14 @@ const PASSWORD_BYTES_MAX = 72
 
 const CLOSED: JobResult = { kind: 'failed', reason: 'closed' }
 
+/** One thread per CPU core, as in Go. Each has a heap, so with little memory there is one fewer. */
+export const passwordThreadsMax = (hasMemory: boolean, cores = availableParallelism()): number =>
+  Math.min(PASSWORD_THREADS_MAX, Math.max(1, hasMemory ? cores : cores - 1))
+
 export interface PasswordThreadsOptions {
   /** bcrypt's cost, 4 to 31; each step doubles the time. etcd's v2 API uses 10. */
   readonly cost: number
-  /** Default: the number of CPU cores minus one, from 1 to PASSWORD_THREADS_MAX. */
+  /** Default: 1. */
   readonly threadsMax?: number
   /** How long an idle thread is kept, ms. Default PASSWORD_THREAD_IDLE_MS. */
   readonly idleMs?: number
@@ -61,9 +65,8 @@ export class PasswordThreads implements Passwords {
   #isClosed = false
 
   constructor(options: PasswordThreadsOptions) {
-    const spare = Math.max(1, availableParallelism() - 1)
     this.#cost = options.cost
-    this.#threadsMax = options.threadsMax ?? Math.min(PASSWORD_THREADS_MAX, spare)
+    this.#threadsMax = options.threadsMax ?? 1
     this.#idleMs = options.idleMs ?? PASSWORD_THREAD_IDLE_MS
     this.#isKept = options.isKept ?? (() => false)
     this.#queue = new PasswordQueue(options.memoryBudget ?? new MemoryBudget())

@@ -6,6 +6,7 @@ import { PASSWORD_WAITER_BYTES } from '../../../src/platform/passwords/password-
 import {
   PasswordThreads,
   type PasswordThreadsOptions,
+  passwordThreadsMax,
 } from '../../../src/platform/passwords/password-threads.js'
 import type { CheckOutcome, HashOutcome } from '../../../src/ports/passwords.js'
 
@@ -30,6 +31,11 @@ const check = (threads: PasswordThreads, text: string, password: string): Promis
   new Promise((resolve) => threads.check(text, password, resolve))
 
 const program = (text: string): URL => new URL(`data:text/javascript,${encodeURIComponent(text)}`)
+
+test('there is a thread for each CPU core up to four, and one fewer with little memory', () => {
+  expect([1, 2, 64].map((cores) => passwordThreadsMax(true, cores))).toEqual([1, 2, 4])
+  expect([1, 2, 64].map((cores) => passwordThreadsMax(false, cores))).toEqual([1, 1, 4])
+})
 
 describe('hashing in threads', () => {
   test('each hash has its own salt, and verifies against its password', async () => {
