@@ -14,7 +14,6 @@ import {
   beginResponse,
   type HeaderList,
   sendMessageResponse,
-  setHeaders,
 } from '../../net/http1/response/send.js'
 import { type DialOptions, networkErrorText, PeerAgent } from '../../net/peer/http/dial.js'
 import type { DialUrl } from '../../net/peer/http/dial-url.js'
@@ -45,19 +44,14 @@ const FORWARDED_FOR = 'x-forwarded-for'
 /** The proxy decides on these itself. */
 const ACCESS_CONTROL = /^access-control-/
 
-type Header = readonly [name: string, value: string]
-
-function* headersOf(message: IncomingMessage): Generator<Header> {
-  const { rawHeaders } = message
-  for (let at = 0; at + 1 < rawHeaders.length; at += 2)
-    yield [rawHeaders[at] ?? '', rawHeaders[at + 1] ?? '']
-}
-
 /** The request headers to forward to a member. */
 function requestHeaders(request: IncomingMessage, body: Buffer): string[] {
   const headers: string[] = []
   const forwardedFor: string[] = []
-  for (const [name, value] of headersOf(request)) {
+  const { rawHeaders } = request
+  for (let at = 0; at < rawHeaders.length; at += 2) {
+    const name = rawHeaders[at] ?? ''
+    const value = rawHeaders[at + 1] ?? ''
     const known = name.toLowerCase()
     if (PAGE_HEADERS.has(known)) continue
     if (known === FORWARDED_FOR) forwardedFor.push(value)
@@ -234,7 +228,8 @@ export class V2Forwarder {
           this.#send(exchange, endpoint, 'no-retry').then(resolve, reject)
         else reject(error)
       })
-      outgoing.end(body)
+      // An empty buffer would be a write of its own.
+      outgoing.end(body.length === 0 ? undefined : body)
     })
   }
 
@@ -268,14 +263,15 @@ function relayResponse(
   response: ServerResponse,
   { access, onBreak }: Readonly<{ access: HeaderList; onBreak: () => void }>,
 ): void {
-  setHeaders(response, access)
-  for (const [name, value] of headersOf(upstream)) {
+  const headers = [...access]
+  const { rawHeaders } = upstream
+  for (let at = 0; at < rawHeaders.length; at += 2) {
+    const name = rawHeaders[at] ?? ''
     const known = name.toLowerCase()
     if (CONNECTION_HEADERS.has(known) || ACCESS_CONTROL.test(known)) continue
-    if (known === 'date') response.setHeader(name, value)
-    else response.appendHeader(name, value)
+    headers.push(name, rawHeaders[at + 1] ?? '')
   }
-  beginResponse(response, upstream.statusCode ?? 502, [])
+  beginResponse(response, upstream.statusCode ?? 502, headers)
   // The client of a watch needs the headers before the first event. Other responses take one write.
   if (upstream.headers['content-length'] === undefined) response.flushHeaders()
   upstream.on('error', onBreak)

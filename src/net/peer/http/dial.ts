@@ -127,10 +127,13 @@ interface PeerRequestArgs extends ClientRequestArgs {
 /** Keep-alive connection pool for pipelined messages, probes and lease requests. */
 export class PeerAgent extends Agent {
   readonly #options: DialOptions
+  /** 0 = none. */
+  readonly #idleTimeoutMs: number
 
   constructor(options: DialOptions, idle: Pick<AgentOptions, 'maxFreeSockets' | 'timeout'> = {}) {
     super({ keepAlive: true, maxFreeSockets: 8, ...idle })
     this.#options = options
+    this.#idleTimeoutMs = idle.timeout ?? 0
   }
 
   /** The options with which a request to this URL gets a connection of this agent. */
@@ -156,11 +159,15 @@ export class PeerAgent extends Agent {
     }
   }
 
-  /** Node's agent sets its own keep-alive timing on every socket that returns to the pool. */
-  override keepSocketAlive(socket: Duplex): unknown {
-    const isKept: unknown = super.keepSocketAlive(socket)
-    if (socket instanceof Socket) enableKeepAlive(socket)
-    return isKept
+  /**
+   * Like Node's method, but leaves TCP keep-alive as `dial` has set it. Restoring it would take
+   * eight system calls per request.
+   */
+  override keepSocketAlive(connection: Duplex): boolean {
+    const socket = connection as Socket
+    socket.unref()
+    if (socket.timeout !== this.#idleTimeoutMs) socket.setTimeout(this.#idleTimeoutMs)
+    return true
   }
 
   /** A connection is reused only while its peer must prove the same keys. */
