@@ -1,20 +1,14 @@
 import { threshold } from '../fault-injection/buggify.js'
 import { lowerBound } from './lower-bound.js'
-import type { Sequence } from './sequence.js'
 
 /** A shard with more entries is split. An insertion or a deletion moves half of a shard. */
 const SHARD_ENTRIES_MAX = 255
 /** Shards that one call concatenates. All of them could exceed the limit on arguments. */
 const CHUNK_SHARDS = 32
 
-/** Whether an iteration may omit the keys of [start, end). */
-export type MaySkip = (start: string, end: string) => boolean
-
 interface Shard<Value> {
   keys: string[]
   values: Value[]
-  /** Whether a snapshot refers to `keys`, which must then be copied before a change. */
-  isShared: boolean
 }
 
 /**
@@ -23,7 +17,7 @@ interface Shard<Value> {
  */
 export class SortedMap<Value> {
   /** Only a sole shard is empty. */
-  #shards: Shard<Value>[] = [{ keys: [], values: [], isShared: false }]
+  #shards: Shard<Value>[] = [{ keys: [], values: [] }]
   /** The inclusive upper bound of each shard before the last. */
   #bounds: string[] = []
   #size = 0
@@ -52,7 +46,7 @@ export class SortedMap<Value> {
   /** Returns the value that it replaced. */
   set(key: string, value: Value): Value | undefined {
     const index = lowerBound(this.#bounds, key)
-    const { keys, values } = this.#ownShard(index)
+    const { keys, values } = this.#shard(index)
     const at = lowerBound(keys, key)
     if (keys[at] === key) {
       const before = values[at]
@@ -69,7 +63,7 @@ export class SortedMap<Value> {
   /** Returns the value that it removed. */
   delete(key: string): Value | undefined {
     const index = lowerBound(this.#bounds, key)
-    const { keys, values } = this.#ownShard(index)
+    const { keys, values } = this.#shard(index)
     const at = lowerBound(keys, key)
     if (keys[at] !== key) return undefined
     keys.splice(at, 1)
@@ -83,7 +77,7 @@ export class SortedMap<Value> {
   }
 
   clear(): void {
-    this.#shards = [{ keys: [], values: [], isShared: false }]
+    this.#shards = [{ keys: [], values: [] }]
     this.#bounds = []
     this.#size = 0
   }
@@ -108,59 +102,6 @@ export class SortedMap<Value> {
       for (const [at, key] of keys.entries()) yield [key, values[at] as Value]
   }
 
-  /**
-   * The keys in ascending order, without those that `maySkip` covers. It is asked about ever
-   * smaller ranges, so a gap between skipped ranges costs O(log n). The map must not change
-   * meanwhile.
-   */
-  keysOutside(maySkip: MaySkip): Iterable<string> {
-    const shards = this.#shards
-    const keysOfShard = (index: number): Iterable<string> => {
-      const { keys } = this.#shard(index)
-      const keyAt = (at: number): string => keys[at] as string
-      return bisect(0, keys.length, { maySkip, first: keyAt, last: keyAt, of: (at) => [keyAt(at)] })
-    }
-    return bisect(0, this.#size === 0 ? 0 : shards.length, {
-      maySkip,
-      first: (index) => this.#shard(index).keys[0] as string,
-      last: (index) => this.#shard(index).keys.at(-1) as string,
-      of: keysOfShard,
-    })
-  }
-
-  /** The keys in ascending order, some thousands at a time. The map may change in between. */
-  *keyChunks(): Generator<string[], void> {
-    const shardCount = threshold('large-map/shard-entries', CHUNK_SHARDS)
-    for (let start = ''; ; ) {
-      const index = lowerBound(this.#bounds, start)
-      const { keys } = this.#shard(index)
-      const later = this.#shards.slice(index + 1, index + 1 + shardCount).map((each) => each.keys)
-      const chunk = keys.slice(lowerBound(keys, start)).concat(...later)
-      if (chunk.length === 0) return
-      start = `${chunk.at(-1)}\0`
-      yield chunk
-    }
-  }
-
-  /** The current keys in ascending order. It copies no key: a shard is copied when it changes. */
-  keySnapshot(): Sequence<string> {
-    for (const shard of this.#shards) shard.isShared = true
-    const lists = this.#shards.map(({ keys }) => keys)
-    return {
-      length: this.#size,
-      *[Symbol.iterator]() {
-        for (const keys of lists) yield* keys
-      },
-    }
-  }
-
-  #ownShard(index: number): Shard<Value> {
-    const shard = this.#shard(index)
-    if (shard.isShared) shard.keys = shard.keys.slice()
-    shard.isShared = false
-    return shard
-  }
-
   #shard(index: number): Shard<Value> {
     return this.#shards[index] as Shard<Value>
   }
@@ -169,8 +110,8 @@ export class SortedMap<Value> {
   #split(index: number): void {
     const { keys, values } = this.#shard(index)
     const cut = keys.length >>> 1
-    const lower = { keys: keys.slice(0, cut), values: values.slice(0, cut), isShared: false }
-    const upper = { keys: keys.slice(cut), values: values.slice(cut), isShared: false }
+    const lower = { keys: keys.slice(0, cut), values: values.slice(0, cut) }
+    const upper = { keys: keys.slice(cut), values: values.slice(cut) }
     this.#shards.splice(index, 1, lower, upper)
     this.#bounds.splice(index, 0, keys[cut - 1] as string)
   }
@@ -180,21 +121,3 @@ const entryAt = <Value>({ keys, values }: Shard<Value>, at: number) => ({
   key: keys.at(at) as string,
   value: values.at(at) as Value,
 })
-
-/** Consecutive groups of sorted keys. */
-interface KeyGroups {
-  readonly maySkip: MaySkip
-  readonly first: (at: number) => string
-  readonly last: (at: number) => string
-  readonly of: (at: number) => Iterable<string>
-}
-
-function* bisect(from: number, until: number, groups: KeyGroups): Generator<string, void> {
-  if (from === until || groups.maySkip(groups.first(from), `${groups.last(until - 1)}\0`)) return
-  const middle = (from + until) >>> 1
-  if (middle === from) yield* groups.of(from)
-  else {
-    yield* bisect(from, middle, groups)
-    yield* bisect(middle, until, groups)
-  }
-}

@@ -86,6 +86,7 @@ export type ThresholdName =
   | 'admission/apply-lag-entries'
   | 'admission/batch-quanta'
   | 'admission/loaded-rounds'
+  | 'keys/page-bytes'
   | 'large-map/shard-entries'
   | 'member/answered-read-rounds'
   | 'member/forwarded-bytes'

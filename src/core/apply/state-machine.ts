@@ -242,9 +242,9 @@ export class StateMachine {
     const { lessor, store, leaseRows } = this.#parts
     if (!lessor.has(id)) return failedWith('LEASE_NOT_FOUND')
     const transaction = store.begin()
-    for (const keys of lessor.keyChunksOf(id)) {
+    for (const slots of lessor.slotChunksOf(id)) {
       if (transaction.changeCount > 0) yield
-      transaction.deleteKeys(keys)
+      transaction.deleteSlots(slots)
     }
     const { events } = transaction.end()
     lessor.revoke(id)

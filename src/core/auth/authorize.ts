@@ -4,10 +4,10 @@
  */
 
 import { latin1FromBytes } from '../../base/bytes/latin1.js'
-import type { MaySkip } from '../../base/collections/sorted-map.js'
 import type { ErrorCode } from '../../base/errors.js'
 import type { LeaseId } from '../../base/ids.js'
 import { exhaustive } from '../../base/invariant.js'
+import type { MaySkip } from '../../base/keys/keys-outside.js'
 import type { OperationRequest, V3Request } from '../../wire/raft-envelope.js'
 import type { RequestHeader } from '../../wire/raft-request.js'
 import type { PutRequest, RequestOp, TxnRequest, WatchCreateRequest } from '../../wire/rpc.js'

@@ -1,15 +1,17 @@
 import { LargeMap } from '../../base/collections/large-map.js'
 import type { Sequence } from '../../base/collections/sequence.js'
-import { type MaySkip, SortedMap } from '../../base/collections/sorted-map.js'
 import type { ErrorCode } from '../../base/errors.js'
 import { type LeaseId, NO_LEASE } from '../../base/ids.js'
 import { invariant } from '../../base/invariant.js'
+import { KeyArena } from '../../base/keys/key-arena.js'
+import type { MaySkip } from '../../base/keys/keys-outside.js'
 import type { SlicedWork } from '../../base/scheduling/sliced-work.js'
 import type { StoredLease } from '../../wire/mvccpb.js'
 import type { LeaseCheckpoint } from '../../wire/rpc.js'
 import { Lease } from './lease.js'
 import { compareIds, idsByExpiry, LeaseDeadlines } from './lease-deadlines.js'
 import { leaseRowValue } from './lease-row.js'
+import { LeasedKeys } from './leased-keys.js'
 import {
   CHECKPOINT_INTERVAL_MS,
   CHECKPOINTS_PER_BATCH_MAX,
@@ -68,7 +70,7 @@ interface TimeToLive {
 export class Lessor {
   readonly #minimumTtl: number
   readonly #leases = new LargeMap<LeaseId, Lease>()
-  readonly #leaseOfKey = new SortedMap<Lease>()
+  #keys = new LeasedKeys(new KeyArena())
   readonly #deadlines: LeaseDeadlines
   #isPrimary = false
   #grantedCount = 0
@@ -91,7 +93,7 @@ export class Lessor {
 
   /** Number of keys attached to a lease. */
   get attachedKeyCount(): number {
-    return this.#leaseOfKey.size
+    return this.#keys.size
   }
 
   /** Whether this member decides when leases expire. */
@@ -149,7 +151,7 @@ export class Lessor {
   revoke(id: LeaseId): boolean {
     const lease = this.#leases.get(id)
     if (lease === undefined) return false
-    for (const keys of lease.keyChunks()) this.detach(keys)
+    for (const slots of this.#keys.slotChunksOf(lease)) for (const slot of slots) this.detach(slot)
     this.#leases.delete(id)
     this.#deadlines.remove(lease)
     this.#revokedCount++
@@ -182,9 +184,15 @@ export class Lessor {
     return true
   }
 
+  /** Provides the keys of the slots that the other methods take, before any key is attached. */
+  useKeys(keys: KeyArena): void {
+    invariant(this.#keys.size === 0, 'attached keys stay in their arena')
+    this.#keys = new LeasedKeys(keys)
+  }
+
   /** The lease that a key is attached to; 0n = none. */
-  leaseOf(key: string): LeaseId {
-    return this.#leaseOfKey.get(key)?.id ?? NO_LEASE
+  leaseOf(slot: number): LeaseId {
+    return this.#keys.leaseOf(slot)?.id ?? NO_LEASE
   }
 
   /**
@@ -192,38 +200,36 @@ export class Lessor {
    * rows may refer to leases that were revoked since, and a put with an unknown lease fails
    * earlier.
    */
-  attach(id: LeaseId, key: string): void {
+  attach(id: LeaseId, key: string, slot: number): void {
     const lease = this.#leases.get(id)
-    if (lease === undefined) return
-    const before = this.#leaseOfKey.set(key, lease)
-    if (before === lease) return
-    before?.removeKey(key)
-    lease.addKey(key)
+    if (lease !== undefined) this.#keys.attach(lease, key, slot)
   }
 
-  /** Detaches keys from their leases, if they have any. */
-  detach(keys: readonly string[]): void {
-    if (this.#leaseOfKey.size === 0) return
-    for (const key of keys) this.#leaseOfKey.delete(key)?.removeKey(key)
+  /** Detaches a key from its lease, if it has one. */
+  detach(slot: number): void {
+    this.#keys.detach(slot)
   }
 
   hasKeys(id: LeaseId): boolean {
-    return this.#leases.get(id)?.hasKeys === true
+    return this.#leases.get(id)?.slots !== undefined
   }
 
   /** The keys that the lease has now, in ascending order; none if there is no such lease. */
   keysOf(id: LeaseId): Sequence<string> {
-    return this.#leases.get(id)?.keySnapshot() ?? []
+    const lease = this.#leases.get(id)
+    return lease === undefined ? [] : this.#keys.snapshotOf(lease)
   }
 
-  /** The same keys in chunks. They may be detached meanwhile. */
-  keyChunksOf(id: LeaseId): Iterable<readonly string[]> {
-    return this.#leases.get(id)?.keyChunks() ?? []
+  /** The slots of the same keys, in chunks. They may be detached meanwhile. */
+  slotChunksOf(id: LeaseId): Iterable<Uint32Array> {
+    const lease = this.#leases.get(id)
+    return lease === undefined ? [] : this.#keys.slotChunksOf(lease)
   }
 
   /** The same keys; it may omit those that `maySkip` covers. */
   keysOutside(id: LeaseId, maySkip: MaySkip): Iterable<string> {
-    return this.#leases.get(id)?.keysOutside(maySkip) ?? []
+    const lease = this.#leases.get(id)
+    return lease === undefined ? [] : this.#keys.keysOutside(lease, maySkip)
   }
 
   /** undefined when there is no such lease. */
@@ -236,7 +242,7 @@ export class Lessor {
 
   /** The keys of all leases, without those that `maySkip` covers. */
   attachedKeys(maySkip: MaySkip): Iterable<string> {
-    return this.#leaseOfKey.keysOutside(maySkip)
+    return this.#keys.allKeysOutside(maySkip)
   }
 
   /** The leases that exist now, ordered by expiry and then by id (on a follower, only by id). */
@@ -280,7 +286,7 @@ export class Lessor {
   discard(): void {
     this.demote()
     this.#leases.clear()
-    this.#leaseOfKey.clear()
+    this.#keys = new LeasedKeys(new KeyArena())
   }
 
   /** Adds a lease of bucket `lease`, before any promotion. The MVCC store attaches its keys. */

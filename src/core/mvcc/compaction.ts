@@ -166,13 +166,15 @@ export class Compaction {
     let rowCount = 0
     while (work.slot < slotEnd && rowCount < rowsMax) {
       const options = { main: work.main, keepsTombstone, linksMax: rowsMax - rowCount }
-      const key = index.keyOf(work.slot)
+      let key: string | undefined
       index.compactSlot(work.slot, options, (link) => {
         rowCount++
         const valueBytes = chains.rowBytes(link)
         index.history.onFreed(chains.isTombstone(link), valueBytes)
         rows.deleteRow(chains.main(link), chains.sub(link), chains.isTombstone(link), valueBytes)
-        if (!chains.isTombstone(link)) this.onHistoryFreed?.(key, valueBytes)
+        if (chains.isTombstone(link) || this.onHistoryFreed === undefined) return
+        key ??= index.keyOf(work.slot)
+        this.onHistoryFreed(key, valueBytes)
       })
       // The key may have more obsolete revisions, so the next batch starts with it.
       if (rowCount >= rowsMax) break

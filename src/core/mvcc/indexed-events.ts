@@ -32,7 +32,7 @@ export function findChanges(
   let steps = 0
   let bytes = 0
   const isWithinLimits = (): boolean => steps <= stepsMax && bytes <= bytesMax
-  const visit = (_key: string, slot: number): boolean => {
+  const visit = (slot: number): boolean => {
     steps++
     if (visited.has(slot)) return isWithinLimits()
     visited.add(slot)

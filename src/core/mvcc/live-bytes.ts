@@ -55,7 +55,7 @@ export class LiveBytes {
     const slot = index.slotOf(key)
     if (slot === NO_SLOT || !index.isLive(slot)) return 0
     const link = index.liveLink(slot)
-    const oldLease = attachments.leaseOf(key)
+    const oldLease = attachments.leaseOf(slot)
     const leaseBytes = leaseFieldBytes(lease ?? oldLease)
     if (valueBytes === undefined)
       return index.chains.rowBytes(link) - leaseFieldBytes(oldLease) + leaseBytes
@@ -79,9 +79,9 @@ export class LiveBytes {
     const { index } = this.#state
     let [bytes, keys, historyBytes, rows] = [0, 0, 0, 0]
     let next: string | undefined
-    index.walk(start, endBound(end), (key, slot) => {
+    index.walk(start, endBound(end), (slot) => {
       if (rows >= rowsMax) {
-        next = key
+        next = index.keyOf(slot)
         return false
       }
       if (index.isLive(slot)) {
@@ -109,12 +109,12 @@ export class LiveBytes {
     const { index } = this.#state
     let seen = 0
     let next: string | undefined
-    index.walk(start, endBound(end), (key, slot) => {
+    index.walk(start, endBound(end), (slot) => {
       if (seen++ === keysMax) {
-        next = key
+        next = index.keyOf(slot)
         return false
       }
-      if (index.isLive(slot)) onKey(key, index.chains.rowBytes(index.liveLink(slot)))
+      if (index.isLive(slot)) onKey(index.keyOf(slot), index.chains.rowBytes(index.liveLink(slot)))
       return true
     })
     return next

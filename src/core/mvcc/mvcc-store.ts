@@ -74,8 +74,8 @@ export class MvccStore implements RestoreTarget {
   readonly #hashes: InflightHashes
   /** Sizes of live keys. */
   readonly liveBytes: LiveBytes
-  /** The live keys whose lease does not exist, while rows are being restored. */
-  readonly #keysOfLostLeases = new Set<string>()
+  /** The slots of the live keys whose lease does not exist, while rows are being restored. */
+  readonly #keysOfLostLeases = new Set<number>()
 
   constructor(options: MvccStoreOptions) {
     this.#state = new StoreState(options)
@@ -146,13 +146,13 @@ export class MvccStore implements RestoreTarget {
     const { key, createRevision, version: stored, lease } = readStoredMetadata(value)
     // A row without content only raises the revision (etcdutl snapshot restore --bump-revision).
     const version = isTombstone ? 0 : Math.max(1, stored)
-    state.index.restore(key, { main, sub, createRevision, version, bytes })
+    const slot = state.index.restore(key, { main, sub, createRevision, version, bytes })
     const wanted = isTombstone ? NO_LEASE : lease
-    if (wanted !== NO_LEASE) state.attachments.attach(wanted, key)
-    const attached = state.attachments.leaseOf(key)
-    if (attached !== wanted && attached !== NO_LEASE) state.attachments.detach([key])
-    if (attached !== wanted && wanted !== NO_LEASE) this.#keysOfLostLeases.add(key)
-    else if (this.#keysOfLostLeases.size > 0) this.#keysOfLostLeases.delete(key)
+    if (wanted !== NO_LEASE) state.attachments.attach(wanted, key, slot)
+    const attached = state.attachments.leaseOf(slot)
+    if (attached !== wanted && attached !== NO_LEASE) state.attachments.detach(slot)
+    if (attached !== wanted && wanted !== NO_LEASE) this.#keysOfLostLeases.add(slot)
+    else if (this.#keysOfLostLeases.size > 0) this.#keysOfLostLeases.delete(slot)
   }
 
   /**

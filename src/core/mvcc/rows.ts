@@ -1,3 +1,4 @@
+import type { KeyList } from '../../base/keys/key-list.js'
 import type { LargeKeyValue } from './large-key-value.js'
 
 /** One revision of one key, as bucket `key` holds it. */
@@ -28,7 +29,7 @@ export interface TombstoneRun {
   readonly main: number
   readonly sub: number
   /** The deleted keys, in ascending order. */
-  readonly keys: readonly string[]
+  readonly keys: KeyList
 }
 
 /** Adds many tombstones at once. */

@@ -67,6 +67,7 @@ export class StoreState {
     this.index = new KeyIndex(options.hashSeed)
     this.rows = options.rows
     this.attachments = options.attachments
+    this.attachments.useKeys(this.index.keys)
   }
 
   /** The revision that the live keys of the index belong to. Only its writer may read it. */

@@ -23,8 +23,8 @@ export function encodeKeyValue(keyValue: Encodable<typeof KeyValue>): Uint8Array
 export const encodeTombstone = (key: string): Uint8Array =>
   encodeKeyValue({ key: bytesFromLatin1(key) })
 
-/** Size of `encodeTombstone(key)`, without encoding it. */
-export function tombstoneBytes({ length }: string): number {
+/** Size of `encodeTombstone` for a key of this length, without encoding it. */
+export function tombstoneBytes(length: number): number {
   let bytes = 2 + length
   for (let rest = length >>> 7; rest > 0; rest >>>= 7) bytes++
   return bytes

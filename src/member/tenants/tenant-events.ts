@@ -29,20 +29,11 @@ function* eventsOfParts(
     }
     const { main, sub, keys } = part
     for (const { start } of outermost) {
-      for (let at = firstFrom(keys, start); keys[at]?.startsWith(start); at++)
-        yield deleteEvent(keys[at] as string, { main, sub: sub + at })
+      for (let at = keys.lowerBound(start); ; at++) {
+        const key = keys.keyAt(at)
+        if (key === undefined || !key.startsWith(start)) break
+        yield deleteEvent(key, { main, sub: sub + at })
+      }
     }
   }
-}
-
-/** The position of the first of the sorted keys that is not below `start`. */
-function firstFrom(keys: readonly string[], start: string): number {
-  let low = 0
-  let high = keys.length
-  while (low < high) {
-    const middle = (low + high) >>> 1
-    if ((keys[middle] as string) < start) low = middle + 1
-    else high = middle
-  }
-  return low
 }

@@ -1,10 +1,11 @@
 import { lowerBound } from '../../base/collections/lower-bound.js'
+import type { KeyList } from '../../base/keys/key-list.js'
 import type { StoreEvents } from '../../core/mvcc/store-event.js'
 import type { Watcher, WatcherStream } from './watcher.js'
 
 /** Ascending keys in chunks, and the last key of each chunk. */
 interface SortedChunks {
-  readonly chunks: (readonly string[])[]
+  readonly chunks: KeyList[]
   readonly lasts: string[]
 }
 
@@ -23,8 +24,11 @@ export function affectedWatchers(events: StoreEvents, streams: Iterable<WatcherS
     }
     // The slices of a large deletion continue each other.
     const previous = deletions.at(-1)
-    const last = part.keys.at(-1) as string
-    if (previous !== undefined && (previous.lasts.at(-1) as string) < (part.keys[0] as string)) {
+    const last = part.keys.keyAt(part.keys.length - 1) as string
+    if (
+      previous !== undefined &&
+      (previous.lasts.at(-1) as string) < (part.keys.keyAt(0) as string)
+    ) {
       previous.chunks.push(part.keys)
       previous.lasts.push(last)
     } else deletions.push({ chunks: [part.keys], lasts: [last] })
@@ -32,14 +36,13 @@ export function affectedWatchers(events: StoreEvents, streams: Iterable<WatcherS
   singleKeys.sort()
   const isAffected = (watcher: Watcher): boolean =>
     watcher.state === 'synced' &&
-    (coversAny(watcher, singleKeys) ||
-      deletions.some(({ chunks, lasts }) =>
-        coversAny(watcher, chunks[lowerBound(lasts, watcher.key)] ?? []),
-      ))
+    (covers(watcher, singleKeys[lowerBound(singleKeys, watcher.key)]) ||
+      deletions.some(({ chunks, lasts }) => {
+        const chunk = chunks[lowerBound(lasts, watcher.key)]
+        return covers(watcher, chunk?.keyAt(chunk.lowerBound(watcher.key)))
+      }))
   return [...streams].flatMap((stream) => [...stream.watchers()].filter(isAffected))
 }
 
-function coversAny(watcher: Watcher, sortedKeys: readonly string[]): boolean {
-  const first = sortedKeys[lowerBound(sortedKeys, watcher.key)]
-  return first !== undefined && watcher.covers(first)
-}
+const covers = (watcher: Watcher, key: string | undefined): boolean =>
+  key !== undefined && watcher.covers(key)

@@ -1,9 +1,7 @@
+import { KeyList } from '../../base/keys/key-list.js'
 import { LargeKeyValue } from '../../core/mvcc/large-key-value.js'
 import type { NewValue, Row, TombstoneRun } from '../../core/mvcc/rows.js'
-import { encodeTombstone } from '../../core/mvcc/stored-key-value.js'
-
-const isRun = (value: NewValue | readonly string[]): value is readonly string[] =>
-  Array.isArray(value)
+import { encodeKeyValue } from '../../core/mvcc/stored-key-value.js'
 
 /** The rows of one batch that are not in a segment yet, in revision order. Only grows. */
 export class RowBuffer {
@@ -14,7 +12,7 @@ export class RowBuffer {
    * A bulk deletion is one item, its keys, so that it fits in a nearly full heap. Its tombstones
    * are encoded on demand.
    */
-  readonly #values: (NewValue | readonly string[])[] = []
+  readonly #values: (NewValue | KeyList)[] = []
   /** The position after the last row of each item. */
   readonly #ends: number[] = []
   #count = 0
@@ -23,17 +21,12 @@ export class RowBuffer {
     return this.#count
   }
 
-  append(
-    main: number,
-    sub: number,
-    isTombstone: boolean,
-    value: NewValue | readonly string[],
-  ): void {
+  append(main: number, sub: number, isTombstone: boolean, value: NewValue | KeyList): void {
     this.#mains.push(main)
     this.#subs.push(sub)
     this.#areTombstones.push(isTombstone)
     this.#values.push(value)
-    this.#count += isRun(value) ? value.length : 1
+    this.#count += value instanceof KeyList ? value.length : 1
     this.#ends.push(this.#count)
   }
 
@@ -57,12 +50,12 @@ export class RowBuffer {
   #newRowAt(at: number): Row<NewValue> {
     const item = this.#itemAt(at)
     const offset = at - this.#startOf(item)
-    const value = this.#values[item] as NewValue | readonly string[]
+    const value = this.#values[item] as NewValue | KeyList
     return {
       main: this.#mains[item] as number,
       sub: (this.#subs[item] as number) + offset,
       isTombstone: this.#areTombstones[item] as boolean,
-      value: isRun(value) ? encodeTombstone(value[offset] as string) : value,
+      value: value instanceof KeyList ? encodeKeyValue({ key: value.bytesAt(offset) }) : value,
     }
   }
 

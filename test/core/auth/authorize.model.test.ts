@@ -3,12 +3,14 @@
 // run uses a million.
 
 import { expect, test } from 'vitest'
-import { type MaySkip, SortedMap } from '../../../src/base/collections/sorted-map.js'
 import { leaseId } from '../../../src/base/ids.js'
+import { KeyTree } from '../../../src/base/keys/key-tree.js'
+import type { MaySkip } from '../../../src/base/keys/keys-outside.js'
 import { authorize, type GuardedRequest } from '../../../src/core/auth/authorize.js'
 import { V3AuthState } from '../../../src/core/auth/v3-auth-state.js'
 import type { Permission } from '../../../src/wire/mvccpb.js'
 import * as rpc from '../../../src/wire/rpc.js'
+import { arenaOf } from '../../base/keys/named-slots.js'
 import { Prng } from '../../suites/simulation/world/prng.js'
 import { testSeed } from '../../support/test-seed.mjs'
 
@@ -179,9 +181,10 @@ test('authorization of random requests matches a brute-force check', () => {
     const lessor = {
       hasKeys: (id: bigint) => (world.leases.get(id)?.length ?? 0) > 0,
       keysOutside: (id: bigint, maySkip: MaySkip) => {
-        const keys = new SortedMap<true>()
-        for (const key of world.leases.get(id) ?? []) keys.set(key, true)
-        return keys.keysOutside(maySkip)
+        const keys = [...new Set(world.leases.get(id))]
+        const tree = new KeyTree(arenaOf(keys))
+        for (const [slot, key] of keys.entries()) tree.insert(key, slot)
+        return tree.keysOutside(maySkip)
       },
       attachedKeyCount: 0,
       attachedKeys: () => [],

@@ -11,9 +11,9 @@ import {
   type GuardedState,
 } from '../../../src/core/auth/authorize.js'
 import { V3AuthState } from '../../../src/core/auth/v3-auth-state.js'
-import { Lessor } from '../../../src/core/lease/lessor.js'
 import { type Operation, openOperation, type V3Request } from '../../../src/wire/raft-envelope.js'
 import * as rpc from '../../../src/wire/rpc.js'
+import { KeyedLessor } from '../lease/keyed-lessor.js'
 
 const key = new Uint8Array([97])
 const rangeEnd = new Uint8Array()
@@ -123,9 +123,9 @@ test('the check of a large lease visits few keys, and finds one in a gap of the 
     const perm = { permType: 'READWRITE', key: bytes(start), rangeEnd: bytes(end) } as const
     auth.grantPermission({ name: 'r', perm })
   }
-  const lessor = new Lessor({ minimumTtl: 1 })
+  const lessor = new KeyedLessor({ minimumTtl: 1 })
   lessor.grant(LEASE, 5, 0)
-  for (let at = 0; at < 60_000; at++) lessor.attach(LEASE, `k${at}`)
+  for (let at = 0; at < 60_000; at++) lessor.attachKey(LEASE, `k${at}`)
   const caller = { username: 'ann', authRevision: auth.revision }
   const check = () => [
     authorize({ auth, lessor }, caller, { operation: 'leaseLeases' }),
@@ -136,7 +136,7 @@ test('the check of a large lease visits few keys, and finds one in a gap of the 
   auth.mayTouchKey = (...given) => ++visited > 0 && mayTouchKey(...given)
   expect(check()).toEqual([undefined, undefined])
   expect(visited / 2).toBeLessThan(25_000)
-  lessor.attach(LEASE, 'k3-x')
+  lessor.attachKey(LEASE, 'k3-x')
   expect(check()).toEqual(['PERMISSION_DENIED', 'PERMISSION_DENIED'])
 })
 

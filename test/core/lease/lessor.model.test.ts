@@ -4,11 +4,12 @@
  */
 
 import fc from 'fast-check'
-import { expect, test } from 'vitest'
+import { afterEach, expect, test } from 'vitest'
+import { setSimulationSeam } from '../../../src/base/fault-injection/buggify.js'
 import { leaseId } from '../../../src/base/ids.js'
 import { runAtOnce } from '../../../src/base/scheduling/sliced-work.js'
-import { Lessor } from '../../../src/core/lease/lessor.js'
 import { REVOKE_RETRY_MS } from '../../../src/core/lease/limits.js'
+import { KeyedLessor } from './keyed-lessor.js'
 
 interface Twin {
   ttl: number
@@ -39,8 +40,8 @@ type Step = typeof step extends fc.Arbitrary<infer T> ? T : never
 
 /** Runs the steps, and returns all results of the lessor. */
 function play(steps: readonly Step[]): string[] {
-  const lessor = new Lessor({ minimumTtl: 2 })
-  const follower = new Lessor({ minimumTtl: 2 })
+  const lessor = new KeyedLessor({ minimumTtl: 2 })
+  const follower = new KeyedLessor({ minimumTtl: 2 })
   const twins = new Map<number, Twin>()
   const answers: string[] = []
   let isPrimary = false
@@ -122,8 +123,8 @@ function play(steps: readonly Step[]): string[] {
         if (twin !== undefined) twin.remainingTtl = one.ttl
         return lessor.checkpoint(id, one.ttl, nowMs)
       case 'attach':
-        follower.attach(id, one.key)
-        lessor.attach(id, one.key)
+        follower.attachKey(id, one.key)
+        lessor.attachKey(id, one.key)
         if (twin === undefined) return undefined
         twins.get(ownerOf(one.key))?.keys.delete(one.key)
         twin.keys.add(one.key)
@@ -133,8 +134,8 @@ function play(steps: readonly Step[]): string[] {
         return undefined
       case 'detach': {
         const keys = KEYS.filter((key) => key >= one.key && key <= one.last)
-        follower.detach(keys)
-        lessor.detach(keys)
+        follower.detachKeys(keys)
+        lessor.detachKeys(keys)
         for (const key of keys) twins.get(ownerOf(key))?.keys.delete(key)
         return undefined
       }
@@ -146,13 +147,13 @@ function play(steps: readonly Step[]): string[] {
     expect(follower.rows()).toEqual(lessor.rows())
   }
   for (const name of KEYS) {
-    expect(Number(lessor.leaseOf(name))).toBe(ownerOf(name))
-    expect(follower.leaseOf(name)).toBe(lessor.leaseOf(name))
+    expect(Number(lessor.leaseOfKey(name))).toBe(ownerOf(name))
+    expect(follower.leaseOfKey(name)).toBe(lessor.leaseOfKey(name))
   }
   return answers
 }
 
-function compare(lessor: Lessor, twins: ReadonlyMap<number, Twin>, nowMs: number): void {
+function compare(lessor: KeyedLessor, twins: ReadonlyMap<number, Twin>, nowMs: number): void {
   expect(lessor.size).toBe(twins.size)
   const byExpiry = [...twins].sort(
     ([a, one], [b, other]) =>
@@ -164,14 +165,22 @@ function compare(lessor: Lessor, twins: ReadonlyMap<number, Twin>, nowMs: number
     const remaining = lessor.timeToLive(id, nowMs)?.remaining
     expect(remaining).toBe(Math.trunc((twin.expiryMs - nowMs) / 1_000) + 0)
     const keys = [...twin.keys].sort()
-    expect([...lessor.keyChunksOf(id)].flat()).toEqual(keys)
+    expect(lessor.revokedKeys(id)).toEqual(keys)
     expect([...lessor.keysOf(id)]).toEqual(keys)
     expect([...lessor.keysOutside(id, () => false)]).toEqual(keys)
     expect(lessor.hasKeys(id)).toBe(keys.length > 0)
   }
 }
 
+afterEach(() => setSimulationSeam(undefined))
+
 test('a lessor matches a reference model, deterministically', () => {
+  // The keys of one lease then take several leaves and chunks.
+  setSimulationSeam({
+    buggify: () => false,
+    mark: () => undefined,
+    threshold: (name) => (name === 'keys/page-bytes' ? undefined : 3),
+  })
   fc.assert(
     fc.property(fc.array(step, { maxLength: 120, size: 'max' }), (steps) => {
       expect(play(steps)).toEqual(play(steps))

@@ -4,7 +4,6 @@ import { describe, expect, test } from 'vitest'
 import { leaseId } from '../../../src/base/ids.js'
 import { runAtOnce } from '../../../src/base/scheduling/sliced-work.js'
 import { leaseRowKey, parseLeaseRow } from '../../../src/core/lease/lease-row.js'
-import { Lessor } from '../../../src/core/lease/lessor.js'
 import {
   CHECKPOINT_INTERVAL_MS,
   LEASE_TTL_MAX,
@@ -12,10 +11,11 @@ import {
   REVOKE_RETRY_MS,
   SPREAD_LEASES_PER_SECOND,
 } from '../../../src/core/lease/limits.js'
+import { KeyedLessor } from './keyed-lessor.js'
 
 const id = (value: number): ReturnType<typeof leaseId> => leaseId(BigInt(value))
-const primary = (options: { checkpoints?: boolean } = {}): Lessor => {
-  const lessor = new Lessor({ minimumTtl: 2, ...options })
+const primary = (options: { checkpoints?: boolean } = {}): KeyedLessor => {
+  const lessor = new KeyedLessor({ minimumTtl: 2, ...options })
   lessor.promote(0, 0)
   return lessor
 }
@@ -54,50 +54,47 @@ describe('keys', () => {
     const lessor = primary()
     lessor.grant(id(1), 60, 0)
     lessor.grant(id(2), 60, 0)
-    for (const key of ['b', 'a', '\xff', 'B', 'a\0', 'ab']) lessor.attach(id(1), key)
-    lessor.attach(id(1), 'a')
-    expect([...lessor.keyChunksOf(id(1))].flat()).toEqual(['B', 'a', 'a\0', 'ab', 'b', '\xff'])
-    lessor.attach(id(2), 'a')
-    expect(lessor.leaseOf('a')).toBe(2n)
-    expect([...lessor.keyChunksOf(id(2))].flat()).toEqual(['a'])
-    expect([...lessor.keyChunksOf(id(1))].flat()).not.toContain('a')
-    lessor.detach(['a'])
-    lessor.detach(['a'])
-    expect([
-      lessor.leaseOf('a'),
-      [...lessor.keyChunksOf(id(2))].flat(),
-      lessor.attachedKeyCount,
-    ]).toEqual([0n, [], 5])
+    for (const key of ['b', 'a', '\xff', 'B', 'a\0', 'ab']) lessor.attachKey(id(1), key)
+    lessor.attachKey(id(1), 'a')
+    expect(lessor.revokedKeys(id(1))).toEqual(['B', 'a', 'a\0', 'ab', 'b', '\xff'])
+    lessor.attachKey(id(2), 'a')
+    expect(lessor.leaseOfKey('a')).toBe(2n)
+    expect(lessor.revokedKeys(id(2))).toEqual(['a'])
+    expect(lessor.revokedKeys(id(1))).not.toContain('a')
+    lessor.detachKeys(['a'])
+    lessor.detachKeys(['a'])
+    expect([lessor.leaseOfKey('a'), lessor.revokedKeys(id(2)), lessor.attachedKeyCount]).toEqual([
+      0n,
+      [],
+      5,
+    ])
   })
 
   test.each([
-    ['a revoke', (lessor: Lessor) => lessor.revoke(id(1))],
-    ['a range deletion', (lessor: Lessor) => lessor.detach([...'bcdefgh'])],
+    ['a revoke', (lessor: KeyedLessor) => lessor.revoke(id(1))],
+    ['a range deletion', (lessor: KeyedLessor) => lessor.detachKeys([...'bcdefgh'])],
   ])('%s of most attached keys leaves the others attached', (_what, remove) => {
     const lessor = primary()
     for (const number of [1, 2]) lessor.grant(id(number), 60, 0)
-    for (const key of 'abcdefghi') lessor.attach(id('ai'.includes(key) ? 2 : 1), key)
+    for (const key of 'abcdefghi') lessor.attachKey(id('ai'.includes(key) ? 2 : 1), key)
     remove(lessor)
-    expect([...'abhi'].map((key) => lessor.leaseOf(key))).toEqual([2n, 0n, 0n, 2n])
-    expect([[...lessor.keyChunksOf(id(1))].flat(), [...lessor.keyChunksOf(id(2))].flat()]).toEqual([
-      [],
-      ['a', 'i'],
-    ])
+    expect([...'abhi'].map((key) => lessor.leaseOfKey(key))).toEqual([2n, 0n, 0n, 2n])
+    expect([lessor.revokedKeys(id(1)), lessor.revokedKeys(id(2))]).toEqual([[], ['a', 'i']])
   })
 
   test('are not attached to an unknown lease', () => {
     const lessor = primary()
-    lessor.attach(id(9), 'a')
-    expect([lessor.leaseOf('a'), [...lessor.keyChunksOf(id(9))].flat()]).toEqual([0n, []])
+    lessor.attachKey(id(9), 'a')
+    expect([lessor.leaseOfKey('a'), lessor.revokedKeys(id(9))]).toEqual([0n, []])
   })
 
   test('are detached when their lease is revoked', () => {
     const lessor = primary()
     lessor.grant(id(1), 60, 0)
-    lessor.attach(id(1), 'a')
+    lessor.attachKey(id(1), 'a')
     expect(lessor.revoke(id(1))).toBe(true)
     expect(lessor.revoke(id(1))).toBe(false)
-    expect([lessor.leaseOf('a'), lessor.has(id(1)), lessor.attachedKeyCount]).toEqual([
+    expect([lessor.leaseOfKey('a'), lessor.has(id(1)), lessor.attachedKeyCount]).toEqual([
       0n,
       false,
       0,
@@ -135,7 +132,7 @@ describe('keep-alive', () => {
   })
 
   test('right after a promotion keeps the extension, unless the lease is new', () => {
-    const lessor = new Lessor({ minimumTtl: 2 })
+    const lessor = new KeyedLessor({ minimumTtl: 2 })
     lessor.grant(id(1), 10, 0)
     lessor.promote(1_000, 0)
     lessor.grant(id(2), 10, 0)
@@ -146,7 +143,7 @@ describe('keep-alive', () => {
   })
 
   test('drops the delay that spreads the expiries of many leases', () => {
-    const lessor = new Lessor({ minimumTtl: 2 })
+    const lessor = new KeyedLessor({ minimumTtl: 2 })
     const last = 5 * SPREAD_LEASES_PER_SECOND
     for (let lease = 1; lease <= last; lease++) lessor.grant(id(lease), 10, 0)
     lessor.promote(1_000, 0)
@@ -176,7 +173,7 @@ describe('expiry', () => {
   })
 
   test('happens only on the leader', () => {
-    const lessor = new Lessor({ minimumTtl: 2 })
+    const lessor = new KeyedLessor({ minimumTtl: 2 })
     lessor.grant(id(1), 2, 0)
     expect(lessor.expired(1e12)).toEqual([])
     expect(lessor.timeToLive(id(1), 0)?.remaining).toBe(Number.POSITIVE_INFINITY)
@@ -201,7 +198,7 @@ describe('expiry', () => {
 
 describe('a new leader', () => {
   test('spreads expiries to at most 750 per second, and shortens no lease', () => {
-    const lessor = new Lessor({ minimumTtl: 2 })
+    const lessor = new KeyedLessor({ minimumTtl: 2 })
     for (let at = 1; at <= 4_000; at++) lessor.grant(id(at), at % 10 === 0 ? 60 : 10, 0)
     lessor.promote(1_000, 0)
     const ends: number[] = []
@@ -221,14 +218,14 @@ describe('a new leader', () => {
   })
 
   test('does not spread the expiries of up to 1,000 leases', () => {
-    const lessor = new Lessor({ minimumTtl: 2 })
+    const lessor = new KeyedLessor({ minimumTtl: 2 })
     for (let at = 1; at <= 1_000; at++) lessor.grant(id(at), 10, 0)
     lessor.promote(0, 0)
     expect(lessor.expired(10_000, 10_000)).toHaveLength(1_000)
   })
 
   test('starts from the checkpoint, and from the full TTL without one', () => {
-    const lessor = new Lessor({ minimumTtl: 2 })
+    const lessor = new KeyedLessor({ minimumTtl: 2 })
     lessor.grant(id(1), 1_000, 0)
     lessor.grant(id(2), 1_000, 0)
     expect(lessor.checkpoint(id(1), 300, 0)).toBe(true)
@@ -241,7 +238,7 @@ describe('a new leader', () => {
 
 describe('checkpoints', () => {
   test('above the maximum TTL leave a remaining time that can be encoded', () => {
-    const lessor = new Lessor({ minimumTtl: 2 })
+    const lessor = new KeyedLessor({ minimumTtl: 2 })
     lessor.grant(id(1), 1_000, 0)
     lessor.checkpoint(id(1), Number.MAX_SAFE_INTEGER, 0)
     lessor.promote(5_000, 0)
@@ -317,11 +314,11 @@ describe('rows', () => {
   })
 
   test('restore the leases without their keys', () => {
-    const lessor = new Lessor({ minimumTtl: 2 })
+    const lessor = new KeyedLessor({ minimumTtl: 2 })
     lessor.restore({ ID: id(3), TTL: 1, RemainingTTL: 0 })
     lessor.restore({ ID: id(2), TTL: 100, RemainingTTL: 40 })
-    lessor.attach(id(2), 'b')
-    expect([...lessor.keyChunksOf(id(2))].flat()).toEqual(['b'])
+    lessor.attachKey(id(2), 'b')
+    expect(lessor.revokedKeys(id(2))).toEqual(['b'])
     expect([lessor.ttlOf(id(3)), lessor.ttlOf(id(4))]).toEqual([2, undefined])
     expect(lessor.rows()).toEqual([
       { ID: 2n, TTL: 100, RemainingTTL: 40 },

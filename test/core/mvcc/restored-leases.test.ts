@@ -7,6 +7,9 @@ import { MvccStore } from '../../../src/core/mvcc/mvcc-store.js'
 import { KeyValue } from '../../../src/wire/mvccpb.js'
 import { bytes, closed, openFixture } from '../../store/backend/store-fixture.js'
 
+/** The slot of the only key. */
+const SLOT = 0
+
 test('each restored row moves its key to its own lease at once, if that lease exists', async () => {
   const { backend } = await openFixture({})
   const lessor = new Lessor({ minimumTtl: 1 })
@@ -20,7 +23,7 @@ test('each restored row moves its key to its own lease at once, if that lease ex
       : { lease: leaseId(change), createRevision: revision(2), version: 1 }
     const value = KeyValue.encode({ key: bytes('a'), ...live })
     store.restoreRow({ main, sub: 0, isTombstone, value }, value.length)
-    return lessor.leaseOf('a')
+    return lessor.leaseOf(SLOT)
   })
   expect(leasesAfter).toEqual([1n, 2n, 0n, 1n, 0n, 2n, 0n, 1n])
   expect([lessor.keysOf(leaseId(1n)), lessor.keysOf(leaseId(2n))]).toEqual([['a'], []])

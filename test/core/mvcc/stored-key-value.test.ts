@@ -43,7 +43,7 @@ test('the key is found after other fields', () => {
 test.each([
   1, 127, 128, 16_383, 16_384,
 ])('predicts the tombstone size for a key of %i bytes', (n) => {
-  expect(tombstoneBytes('k'.repeat(n))).toBe(encodeTombstone('k'.repeat(n)).length)
+  expect(tombstoneBytes(n)).toBe(encodeTombstone('k'.repeat(n)).length)
 })
 
 test('encoding large keys and values does not overwrite earlier rows', () => {

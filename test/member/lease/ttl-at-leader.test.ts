@@ -3,7 +3,6 @@
 import { expect, test } from 'vitest'
 import type { ErrorCode } from '../../../src/base/errors.js'
 import { leaseId, logIndex, memberId, term } from '../../../src/base/ids.js'
-import { Lessor } from '../../../src/core/lease/lessor.js'
 import {
   LeaseForwarder,
   type LeaseForwarderOptions,
@@ -13,12 +12,13 @@ import { LeaseTtlReader } from '../../../src/member/lease/lease-ttl-reader.js'
 import type { TimeToLiveResult } from '../../../src/member/ports.js'
 import { Reactions, type ReactionsOptions } from '../../../src/member/reactions.js'
 import { Entry } from '../../../src/wire/raftpb.js'
+import { KeyedLessor } from '../../core/lease/keyed-lessor.js'
 import { optionsWith } from '../options-with.js'
 
 const LEASE = leaseId(7n)
 
 function setup() {
-  const lessor = new Lessor({ minimumTtl: 2 })
+  const lessor = new KeyedLessor({ minimumTtl: 2 })
   const store = { openChanges: undefined as [] | undefined }
   const clock = { nowMs: 0 }
   const node = { committed: logIndex(1), term: term(2) }
@@ -151,10 +151,10 @@ test('a follower lists its own keys once it has caught up, and not between slice
   askLeader()
   questions.shift()?.('LEADER_CHANGED')
   lessor.grant(LEASE, 5, 0)
-  lessor.attach(LEASE, 'a')
+  lessor.attachKey(LEASE, 'a')
   store.openChanges = []
   questions.shift()?.(undefined)
-  lessor.attach(LEASE, 'b')
+  lessor.attachKey(LEASE, 'b')
   store.openChanges = undefined
   questions.shift()?.(undefined)
   expect(answers.splice(0)).toEqual(['asks http://2', 4, 'a', 'b'])

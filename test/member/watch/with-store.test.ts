@@ -109,10 +109,10 @@ test('a lease revocation is one response of deletions in key order, live and fro
   write((transaction) => transaction.put(utf8.encode('b'), utf8.encode('kept'), NO_LEASE))
   expect([...lessor.keysOf(lease)].sort()).toEqual(['a', 'c'])
   write((transaction) => {
-    for (const keys of lessor.keyChunksOf(lease)) transaction.deleteKeys(keys)
+    for (const slots of lessor.slotChunksOf(lease)) transaction.deleteSlots(slots)
   })
   expect(lessor.revoke(lease)).toBe(true)
-  expect([lessor.attachedKeyCount, lessor.leaseOf('a')]).toEqual([0, NO_LEASE])
+  expect([lessor.attachedKeyCount, lessor.hasKeys(lease)]).toEqual([0, false])
   const history = ['PUT c@2', 'PUT a@3', 'PUT b@4', 'PUT b@5(vb)', 'DELETE a@6(va) DELETE c@6(vc)']
   expect(told(live)).toEqual(['', ...history])
   const late = new TestClient(hub)

@@ -1,7 +1,9 @@
 // Goal: a bulk deletion reads like its single tombstones. Method: two row buffers are compared at every revision.
+
 import { expect, test } from 'vitest'
 import { encodeTombstone } from '../../../src/core/mvcc/stored-key-value.js'
 import { RowBuffer } from '../../../src/store/backend/row-buffer.js'
+import { arenaOf } from '../../base/keys/named-slots.js'
 
 test('bulk tombstones have the positions and values of single ones', () => {
   const [bulk, single] = [new RowBuffer(), new RowBuffer()]
@@ -12,7 +14,7 @@ test('bulk tombstones have the positions and values of single ones', () => {
     [4, 0],
   ] as const) {
     for (const buffer of [bulk, single]) buffer.append(main, sub, false, Uint8Array.of(main, sub))
-    bulk.appendTombstones({ main, sub: sub + 1, keys })
+    bulk.appendTombstones({ main, sub: sub + 1, keys: arenaOf(keys).list([0, 1, 2]) })
     for (const [at, key] of keys.entries())
       single.append(main, sub + 1 + at, true, encodeTombstone(key))
   }

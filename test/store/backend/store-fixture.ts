@@ -1,4 +1,5 @@
 import { type LeaseId, leaseId, logIndex, type Revision, term } from '../../../src/base/ids.js'
+import { KeyArena } from '../../../src/base/keys/key-arena.js'
 import type { LeaseAttachments } from '../../../src/core/mvcc/lease-attachments.js'
 import { MvccStore } from '../../../src/core/mvcc/mvcc-store.js'
 import type {
@@ -20,17 +21,22 @@ export const NO_LEASE = leaseId(0n)
 /** Leases as a map, which is all that the store needs. */
 export class PlainAttachments implements LeaseAttachments {
   readonly leases = new Map<string, LeaseId>()
+  #keys = new KeyArena()
 
-  leaseOf(key: string): LeaseId {
-    return this.leases.get(key) ?? NO_LEASE
+  useKeys(keys: KeyArena): void {
+    this.#keys = keys
+  }
+
+  leaseOf(slot: number): LeaseId {
+    return this.leases.get(this.#keys.keyOf(slot)) ?? NO_LEASE
   }
 
   attach(lease: LeaseId, key: string): void {
     this.leases.set(key, lease)
   }
 
-  detach(keys: readonly string[]): void {
-    for (const key of keys) this.leases.delete(key)
+  detach(slot: number): void {
+    this.leases.delete(this.#keys.keyOf(slot))
   }
 }
 

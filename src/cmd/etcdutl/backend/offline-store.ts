@@ -120,7 +120,12 @@ export async function hashOfKeys(store: StoredRows, revision: number): Promise<H
   let onFailure: (failure: unknown) => void = () => undefined
   const keys = new MvccStore({
     rows: new FileRows(store, meta, (failure) => onFailure(failure)),
-    attachments: { leaseOf: () => 0n as never, attach: () => {}, detach: () => {} },
+    attachments: {
+      useKeys: () => {},
+      leaseOf: () => 0n as never,
+      attach: () => {},
+      detach: () => {},
+    },
   })
   await scanRows(store, 'key', (entry) => restoreEntry(keys, entry))
   keys.finishRestore()

@@ -1,4 +1,5 @@
 /** The seeded key hash of `SlotTable`. */
+import { keyLength, WORD_BYTES } from '../../../base/keys/key-record.js'
 
 /** The initial hash state. */
 export const initialHashState = ({
@@ -8,29 +9,24 @@ export const initialHashState = ({
   Int32Array.of(low, high, 0x6c79_6765 ^ low, 0x7465_6462 ^ high)
 
 /**
- * HalfSipHash-1-3 (J.-P. Aumasson, D. J. Bernstein: SipHash) of the key's bytes, as a signed 32-bit
+ * HalfSipHash-1-3 (J.-P. Aumasson, D. J. Bernstein: SipHash) of a key record, as a signed 32-bit
  * integer, for which V8 allocates nothing. `start` is from `initialHashState`.
  */
-export function hashOf(key: string, start: Int32Array): number {
-  let at = 0
+export function hashOf(view: DataView, offset: number, start: Int32Array): number {
+  let at = offset + WORD_BYTES
   let v0 = start[0] as number
   let v1 = start[1] as number
   let v2 = start[2] as number
   let v3 = start[3] as number
-  const { length } = key
+  const length = keyLength(view, offset)
   let word = 0
   // The full words are followed by one with the remainder and the length, then three final rounds.
   for (let rounds = (length >>> 2) + 4; rounds > 0; rounds--) {
     if (rounds > 4) {
-      word =
-        key.charCodeAt(at) |
-        (key.charCodeAt(at + 1) << 8) |
-        (key.charCodeAt(at + 2) << 16) |
-        (key.charCodeAt(at + 3) << 24)
-      at += 4
+      word = view.getInt32(at, true)
+      at += WORD_BYTES
     } else if (rounds === 4) {
-      word = length << 24
-      for (let shift = 0; at < length; at++, shift += 8) word |= key.charCodeAt(at) << shift
+      word = (length << 24) | (length % WORD_BYTES === 0 ? 0 : view.getInt32(at, true))
     } else {
       word = 0
       if (rounds === 3) v2 ^= 0xff

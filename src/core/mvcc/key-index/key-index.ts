@@ -1,9 +1,11 @@
+import { CounterColumn, WordColumn } from '../../../base/collections/columns.js'
 import { invariant } from '../../../base/invariant.js'
+import { KeyArena } from '../../../base/keys/key-arena.js'
+import { buildNodes } from '../../../base/keys/key-nodes.js'
+import { KeyProbe } from '../../../base/keys/key-record.js'
+import { KeyTree } from '../../../base/keys/key-tree.js'
 import { tombstoneBytes } from '../stored-key-value.js'
-import { CounterColumn, WordColumn } from './columns.js'
 import { HistorySizes } from './history-sizes.js'
-import { KeyTree } from './key-tree.js'
-import { KeyTreeBuilder } from './key-tree-builder.js'
 import { LivenessLog } from './liveness-log.js'
 import { RevisionChains, type TruncateOptions } from './revision-chains.js'
 import { type HashSeed, SlotTable } from './slot-table.js'
@@ -12,16 +14,13 @@ import { sortedSlots } from './sorted-slots.js'
 /** No such key. */
 export const NO_SLOT = -1
 
+/** For the bounds of a range. */
+const [startProbe, endProbe] = [new KeyProbe(), new KeyProbe()]
+
 /** Keys of the index, each with the link of the revision to read. */
 export interface FoundKeys {
   readonly slots: readonly number[]
   readonly links: readonly number[]
-}
-
-/** Live keys in ascending order, each with its slot. */
-export interface LiveKeys {
-  readonly keys: readonly string[]
-  readonly slots: Uint32Array
 }
 
 /** One revision of one key. */
@@ -39,8 +38,8 @@ type Links = Pick<RevisionChains, 'main' | 'sub' | 'revisionsOf' | 'rowBytes' | 
 
 /**
  * The in-memory index from keys to their revisions (etcd's treeIndex). Each key has a slot, a small
- * integer that indexes the columns with its metadata. A key with one revision costs its string, an
- * entry in the hash table and in the tree, and 48 bytes of columns.
+ * integer that indexes the columns with its metadata. A key with one revision costs its entries in
+ * the arena, the hash table and the tree, and 48 bytes of columns, all outside the JavaScript heap.
  *
  * A deletion allocates nothing here. The tombstone stays in the key's own columns, and gets a link
  * only when the key is put again or compacted. A chain alone therefore does not show that its key
@@ -50,7 +49,9 @@ export class KeyIndex {
   readonly #chains = new RevisionChains()
   readonly chains: Links = this.#chains
   readonly history = new HistorySizes()
-  readonly #keys: string[] = []
+  /** The key of each slot. Only the index may change it. */
+  readonly keys = new KeyArena()
+  #slotEnd = 0
   readonly #slots: SlotTable
   /** The newest link of the key's chain; 0 = the slot is free. */
   readonly #head = new WordColumn()
@@ -63,7 +64,7 @@ export class KeyIndex {
    */
   readonly #created = new CounterColumn()
   readonly #version = new CounterColumn()
-  readonly #ordered = new KeyTree((slot) => this.isLive(slot))
+  #ordered = new KeyTree(this.keys)
   #freeSlot = NO_SLOT
   /** Number of tombstones without a link. */
   #unlinkedCount = 0
@@ -71,7 +72,7 @@ export class KeyIndex {
   #firstRewriteMain = 0
 
   constructor(seed?: HashSeed) {
-    this.#slots = new SlotTable(this.#keys, seed)
+    this.#slots = new SlotTable(this.keys, seed)
   }
 
   /** The lowest main revision at which a compaction removes a restored row; 0 = none. */
@@ -91,15 +92,16 @@ export class KeyIndex {
 
   /** Exclusive upper bound of the slots. */
   get slotEnd(): number {
-    return this.#keys.length
+    return this.#slotEnd
   }
 
   slotOf(key: string): number {
     return this.#slots.get(key)
   }
 
+  /** The key as a new string, which costs several times as much as a lookup. */
   keyOf(slot: number): string {
-    return this.#keys[slot] as string
+    return this.keys.keyOf(slot)
   }
 
   isLive(slot: number): boolean {
@@ -144,15 +146,22 @@ export class KeyIndex {
   /** The key's changes with `from <= main <= to`, newest first. The index must not change. */
   *changesOf(slot: number, from: number, to: number): Generator<KeyChange> {
     const chains = this.#chains
-    const key = this.keyOf(slot)
     if (this.#isUnlinkedBefore(slot, to + 1, 0) && this.#created.get(slot) >= from) {
       const [main, sub] = [this.#created.get(slot), -1 - this.#version.get(slot)]
-      yield { key, main, sub, isTombstone: true, rowBytes: tombstoneBytes(key) }
+      yield {
+        key: this.keyOf(slot),
+        main,
+        sub,
+        isTombstone: true,
+        rowBytes: this.#tombstoneBytes(slot),
+      }
     }
+    let key: string | undefined
     let link = chains.find(this.#head.get(slot), to)
     for (; link !== 0 && chains.main(link) >= from; link = chains.previous(link)) {
       const [main, sub] = [chains.main(link), chains.sub(link)]
       const isTombstone = chains.isTombstone(link)
+      key ??= this.keyOf(slot)
       yield { key, main, sub, isTombstone, rowBytes: chains.rowBytes(link) }
     }
   }
@@ -183,7 +192,7 @@ export class KeyIndex {
     if (version === 0) this.#created.set(slot, main)
     this.#version.set(slot, version + 1)
     if (version !== 0) return slot
-    this.#ordered.addLive(key, 1)
+    this.#ordered.setLive(key, slot, true)
     this.#liveness.add(slot, main, true)
     return slot
   }
@@ -193,38 +202,39 @@ export class KeyIndex {
     this.#chains.setRowBytes(this.#head.get(slot), bytes)
   }
 
-  /** Records the deletion of a live key. */
-  delete(slot: number, main: number, sub: number): void {
+  /** Records the deletion of a live key. `key` is the key of `slot`. */
+  delete(key: string, slot: number, main: number, sub: number): void {
     this.#markDeleted(slot, main, sub)
-    this.#ordered.addLive(this.keyOf(slot), -1)
+    this.#ordered.setLive(key, slot, false)
     this.#liveness.add(slot, main, false)
   }
 
-  /** The first `max` live keys of [start, end). */
-  liveKeys(start: string, end: string | undefined, max = Number.POSITIVE_INFINITY): LiveKeys {
-    // Arrays that grow would take three times the memory, and a deletion may have little.
-    const keys = new Array<string>(Math.min(max, this.countLive(start, end)))
-    const slots = new Uint32Array(keys.length)
-    this.#ordered.findLive(start, end, keys.length, slots, keys)
-    return { keys, slots }
+  /** The slots of the first `max` live keys of [start, end), in order. */
+  liveSlots(start: string, end: string | undefined, max = Number.POSITIVE_INFINITY): Uint32Array {
+    const slots = new Uint32Array(Math.min(max, this.countLive(start, end)))
+    this.#ordered.findLive(start, end, slots.length, slots)
+    return slots
   }
 
   /**
-   * Records the deletion of many keys, with sub revisions starting at `sub`. Returns the total
-   * value size of their tombstones. Much cheaper than calling `delete` for each.
+   * Records the deletion of many ascending keys, with sub revisions starting at `sub`. Returns the
+   * total value size of their tombstones. Much cheaper than calling `delete` for each.
    */
-  deleteMany({ keys, slots }: LiveKeys, main: number, sub: number): number {
-    this.#ordered.endLive(keys)
+  deleteMany(slots: Uint32Array, main: number, sub: number): number {
+    this.#ordered.endLive(slots)
     let totalBytes = 0
     for (let at = 0; at < slots.length; at++) {
-      totalBytes += tombstoneBytes(keys[at] as string)
+      totalBytes += this.#tombstoneBytes(slots[at] as number)
       this.#markDeleted(slots[at] as number, main, sub + at)
       this.#liveness.add(slots[at] as number, main, false)
     }
     return totalBytes
   }
 
-  /** Restores a row read from disk. Rows arrive in revision order, followed by `endRestore`. */
+  /**
+   * Restores a row read from disk, and returns the slot of its key. Rows arrive in revision order,
+   * followed by `endRestore`.
+   */
   restore(
     key: string,
     row: Readonly<{
@@ -234,7 +244,7 @@ export class KeyIndex {
       version: number
       bytes: number
     }>,
-  ): void {
+  ): number {
     const found = this.#slots.get(key)
     const isNew = found === NO_SLOT
     const slot = isNew ? this.#takeSlot(key) : found
@@ -242,9 +252,9 @@ export class KeyIndex {
     else if (this.#firstRewriteMain === 0) this.#firstRewriteMain = row.main
     this.#liveness.skipTo(row.main)
     const isTombstone = row.version === 0
-    if (isTombstone && this.isLive(slot) && row.bytes === tombstoneBytes(key)) {
+    if (isTombstone && this.isLive(slot) && row.bytes === tombstoneBytes(key.length)) {
       this.#markDeleted(slot, row.main, row.sub)
-      return
+      return slot
     }
     this.history.onChange(row.main)
     if (this.isLive(slot)) this.#countReplaced(slot)
@@ -254,17 +264,18 @@ export class KeyIndex {
     this.setRowBytes(slot, row.bytes)
     this.#created.set(slot, row.createRevision)
     this.#version.set(slot, row.version)
+    return slot
   }
 
   /**
    * Sorts the restored keys in bulk, which is three times faster than inserting them one by one.
    */
   endRestore(): void {
-    const keys = new KeyTreeBuilder()
-    for (const slot of sortedSlots(this.#keys)) {
-      keys.append(this.keyOf(slot), slot, this.isLive(slot))
-    }
-    this.#ordered.build(keys)
+    const slots = sortedSlots(this.keys, this.#slotEnd)
+    this.#ordered = new KeyTree(
+      this.keys,
+      buildNodes(this.keys, slots, (slot) => this.isLive(slot)),
+    )
   }
 
   /** Number of live keys in [start, end) at the newest revision; O(log n). */
@@ -286,10 +297,14 @@ export class KeyIndex {
     const now = this.countLive(start, end)
     const visited = this.#liveness.countAfter(main)
     if (visited > Math.min(now, visitsMax)) return undefined
-    const growth = this.#liveness.growth(visited, (slot) => {
-      const key = this.keyOf(slot)
-      return key >= start && (end === undefined || key < end)
-    })
+    const { keys } = this
+    const low = startProbe.load(start)
+    const high = end === undefined ? undefined : endProbe.load(end)
+    const growth = this.#liveness.growth(
+      visited,
+      (slot) =>
+        keys.compare(slot, low) >= 0 && (high === undefined || keys.compare(slot, high) < 0),
+    )
     return { count: now - growth, visited }
   }
 
@@ -311,20 +326,12 @@ export class KeyIndex {
   /**
    * Visits the keys of [start, end) in order, deleted ones included, until `visit` returns false.
    */
-  walk(
-    start: string,
-    end: string | undefined,
-    visit: (key: string, slot: number) => boolean,
-  ): void {
+  walk(start: string, end: string | undefined, visit: (slot: number) => boolean): void {
     this.#ordered.walk(start, end, visit)
   }
 
   /** Like `walk`, in descending order. */
-  walkBack(
-    start: string,
-    end: string | undefined,
-    visit: (key: string, slot: number) => boolean,
-  ): void {
+  walkBack(start: string, end: string | undefined, visit: (slot: number) => boolean): void {
     this.#ordered.walkBack(start, end, visit)
   }
 
@@ -342,10 +349,9 @@ export class KeyIndex {
     const rest = this.#chains.truncate(head, options, visit)
     this.#head.set(slot, rest)
     if (rest !== 0) return
-    const key = this.keyOf(slot)
-    this.#ordered.remove(key)
-    this.#slots.delete(key)
-    this.#keys[slot] = ''
+    this.#ordered.remove(this.keyOf(slot), slot)
+    this.#slots.delete(slot)
+    this.keys.delete(slot)
     this.#created.set(slot, this.#freeSlot)
     this.#freeSlot = slot
   }
@@ -353,6 +359,10 @@ export class KeyIndex {
   /** Whether the key in this slot has a row at or before `main`. */
   hasRowAt(slot: number, main: number): boolean {
     return this.#chains.find(this.#head.get(slot), main) !== 0
+  }
+
+  #tombstoneBytes(slot: number): number {
+    return tombstoneBytes(this.keys.lengthOf(slot))
   }
 
   /** Counts the value of a live key as history. */
@@ -364,7 +374,7 @@ export class KeyIndex {
     invariant(this.isLive(slot), 'only a live key can be deleted')
     this.history.onChange(main)
     this.#countReplaced(slot)
-    this.history.onTombstone(tombstoneBytes(this.keyOf(slot)))
+    this.history.onTombstone(this.#tombstoneBytes(slot))
     this.#created.set(slot, main)
     this.#version.set(slot, -1 - sub)
     this.#unlinkedCount++
@@ -384,7 +394,7 @@ export class KeyIndex {
     if (version >= 0) return
     const main = this.#created.get(slot)
     this.#head.set(slot, this.#chains.push(this.#head.get(slot), main, -1 - version, true))
-    this.setRowBytes(slot, tombstoneBytes(this.keyOf(slot)))
+    this.setRowBytes(slot, this.#tombstoneBytes(slot))
     this.#version.set(slot, 0)
     this.#unlinkedCount--
   }
@@ -401,9 +411,9 @@ export class KeyIndex {
   }
 
   #takeSlot(key: string): number {
-    const slot = this.#freeSlot === NO_SLOT ? this.#keys.length : this.#freeSlot
+    const slot = this.#freeSlot === NO_SLOT ? this.#slotEnd++ : this.#freeSlot
     if (slot === this.#freeSlot) this.#freeSlot = this.#created.get(slot)
-    this.#keys[slot] = key
+    this.keys.add(slot, key)
     return slot
   }
 }

@@ -1,9 +1,13 @@
 import { invariant } from '../../../base/invariant.js'
+import type { KeyArena } from '../../../base/keys/key-arena.js'
+import { KeyProbe } from '../../../base/keys/key-record.js'
 import { hashOf, initialHashState } from './key-hash.js'
 
 const SHARDS = 64
 const SHARD_BITS = 6
 const CELLS_MIN = 16
+
+const probe = new KeyProbe()
 
 /** Seed that makes key hashes unpredictable, so that no client can choose keys that collide. */
 export interface HashSeed {
@@ -22,12 +26,12 @@ interface Shard {
 }
 
 /**
- * Hash table from keys to slots. The keys stay in the caller's array. A cell costs 8 bytes outside
+ * Hash table from keys to slots. The keys stay in the caller's arena. A cell costs 8 bytes outside
  * the JavaScript heap, whereas a Map would add three words per key for the garbage collector to
  * trace. Sharding keeps each resize small.
  */
 export class SlotTable {
-  readonly #keys: readonly string[]
+  readonly #keys: KeyArena
   /** The initial hash state. */
   readonly #start: Int32Array
   readonly #shards: readonly Shard[] = Array.from({ length: SHARDS }, () => ({
@@ -38,19 +42,23 @@ export class SlotTable {
   /** Hash of the key last passed to `get`. */
   #lastHash = 0
 
-  /** `keys[slot]` is the key of a slot, from before it is added until after it is deleted. */
-  constructor(keys: readonly string[], seed: HashSeed = DEFAULT_SEED) {
+  /** `keys` has the key of a slot from before it is added until after it is deleted. */
+  constructor(keys: KeyArena, seed: HashSeed = DEFAULT_SEED) {
     this.#keys = keys
     this.#start = initialHashState(seed)
   }
 
   /** The key's slot; -1 when it is absent. */
   get(key: string): number {
-    const hash = hashOf(key, this.#start)
+    const wanted = probe.load(key)
+    const hash = hashOf(wanted, 0, this.#start)
     this.#lastHash = hash
-    const shard = this.#shardOf(hash)
-    const cell = this.#find(shard, hash, key)
-    return (shard.cells[cell * 2 + 1] as number) - 1
+    const { cells, mask } = this.#shardOf(hash)
+    for (let at = (hash >>> SHARD_BITS) & mask; ; at = (at + 1) & mask) {
+      const slot = (cells[at * 2 + 1] as number) - 1
+      if (slot < 0 || (cells[at * 2] === hash && this.#keys.compare(slot, wanted) === 0))
+        return slot
+    }
   }
 
   /** Adds the key that the last `get` did not find. */
@@ -61,13 +69,14 @@ export class SlotTable {
     put(shard, this.#lastHash, slot + 1)
   }
 
-  /** Removes a key that must be present. */
-  delete(key: string): void {
-    const hash = hashOf(key, this.#start)
+  /** Removes a slot that must be present. */
+  delete(slot: number): void {
+    const hash = hashOf(this.#keys.viewOf(slot), this.#keys.offsetOf(slot), this.#start)
     const shard = this.#shardOf(hash)
     const { cells, mask } = shard
-    let hole = this.#find(shard, hash, key)
-    invariant(cells[hole * 2 + 1] !== 0, 'a deleted key must be present')
+    let hole = (hash >>> SHARD_BITS) & mask
+    for (; cells[hole * 2 + 1] !== slot + 1; hole = (hole + 1) & mask)
+      invariant(cells[hole * 2 + 1] !== 0, 'a deleted key must be present')
     // Backward-shift deletion: a search ends at the first free cell, so displaced entries move up.
     for (let at = (hole + 1) & mask; cells[at * 2 + 1] !== 0; at = (at + 1) & mask) {
       const home = ((cells[at * 2] as number) >>> SHARD_BITS) & mask
@@ -83,18 +92,6 @@ export class SlotTable {
 
   #shardOf(hash: number): Shard {
     return this.#shards[hash & (SHARDS - 1)] as Shard
-  }
-
-  /** The cell of the key, or the free cell at which the search ends. */
-  #find(shard: Shard, hash: number, key: string): number {
-    const { cells, mask } = shard
-    let at = (hash >>> SHARD_BITS) & mask
-    for (;;) {
-      const slot = cells[at * 2 + 1] as number
-      if (slot === 0) return at
-      if (cells[at * 2] === hash && this.#keys[slot - 1] === key) return at
-      at = (at + 1) & mask
-    }
   }
 }
 

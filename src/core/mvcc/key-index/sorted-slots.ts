@@ -1,3 +1,6 @@
+import type { KeyArena } from '../../../base/keys/key-arena.js'
+import { compareRecords, keyLength, WORD_BYTES } from '../../../base/keys/key-record.js'
+
 /** Ranges of up to this many keys use a comparison sort. */
 const COMPARED_MAX = 24
 /** One radix digit is three characters of 257 values each (end of key sorts first): 25 bits. */
@@ -7,19 +10,21 @@ const STEP = 3
 const POSITIONS = 2 ** 28
 
 /**
- * The slots of all keys, in key order. Keys must be distinct and fewer than 2^28. This is an MSD
+ * The slots below `count`, in key order. Keys must be distinct and fewer than 2^28. This is an MSD
  * radix sort: it skips the prefix shared by a range, sorts by the next three characters, and
  * recurses where those are equal. It reads each key about five times instead of twenty.
  */
-export function sortedSlots(keys: readonly string[]): Uint32Array {
-  const slots = new Uint32Array(keys.length)
+export function sortedSlots(keys: KeyArena, count: number): Uint32Array {
+  const slots = new Uint32Array(count)
   for (let slot = 0; slot < slots.length; slot++) slots[slot] = slot
+  const compare = (a: number, b: number): number =>
+    compareRecords(keys.viewOf(a), keys.offsetOf(a), keys.viewOf(b), keys.offsetOf(b))
   /** Ranges still to be sorted, each with the length of its shared prefix. */
   const open = [{ from: 0, until: slots.length, shared: 0 }]
   for (let range = open.pop(); range !== undefined; range = open.pop()) {
     const part = slots.subarray(range.from, range.until)
     if (part.length <= COMPARED_MAX) {
-      part.sort((a, b) => ((keys[a] as string) < (keys[b] as string) ? -1 : 1))
+      part.sort(compare)
       continue
     }
     const shared = sharedBy(keys, part, range.shared)
@@ -40,14 +45,16 @@ const digitAt = (digits: Float64Array, at: number): number =>
   Math.floor((digits[at] as number) / POSITIONS)
 
 /** Sorts by the three characters after `shared`. Returns the sorted digits with their positions. */
-function sortByDigit(keys: readonly string[], part: Uint32Array, shared: number): Float64Array {
+function sortByDigit(keys: KeyArena, part: Uint32Array, shared: number): Float64Array {
   const before = part.slice()
   const digits = new Float64Array(part.length)
   for (let at = 0; at < part.length; at++) {
-    const key = keys[part[at] as number] as string
+    const view = keys.viewOf(part[at] as number)
+    const start = keys.offsetOf(part[at] as number)
+    const length = keyLength(view, start)
     let digit = 0
     for (let offset = shared; offset < shared + STEP; offset++) {
-      digit = digit * BASE + (offset < key.length ? key.charCodeAt(offset) + 1 : 0)
+      digit = digit * BASE + (offset < length ? view.getUint8(start + WORD_BYTES + offset) + 1 : 0)
     }
     digits[at] = digit * POSITIONS + at
   }
@@ -59,15 +66,23 @@ function sortByDigit(keys: readonly string[], part: Uint32Array, shared: number)
 }
 
 /** Length of the prefix shared by all keys of the range, which is at least `shared`. */
-function sharedBy(keys: readonly string[], part: Uint32Array, shared: number): number {
-  let common = (keys[part[0] as number] as string).slice(shared)
-  for (let at = 1; at < part.length && common !== ''; at++) {
-    const key = keys[part[at] as number] as string
-    // Most keys match, and a native comparison is several times as fast as the loop.
-    if (key.slice(shared, shared + common.length) === common) continue
-    let same = 0
-    while (key.charCodeAt(shared + same) === common.charCodeAt(same)) same++
-    common = common.slice(0, same)
+function sharedBy(keys: KeyArena, part: Uint32Array, shared: number): number {
+  const first = keys.viewOf(part[0] as number)
+  const firstStart = keys.offsetOf(part[0] as number) + WORD_BYTES
+  let common = keys.lengthOf(part[0] as number)
+  for (let at = 1; at < part.length && common > shared; at++) {
+    const view = keys.viewOf(part[at] as number)
+    const offset = keys.offsetOf(part[at] as number)
+    const start = offset + WORD_BYTES
+    const end = Math.min(common, keyLength(view, offset))
+    common = shared
+    while (
+      common + WORD_BYTES <= end &&
+      view.getInt32(start + common) === first.getInt32(firstStart + common)
+    )
+      common += WORD_BYTES
+    while (common < end && view.getUint8(start + common) === first.getUint8(firstStart + common))
+      common++
   }
-  return shared + common.length
+  return Math.max(common, shared)
 }

@@ -1,4 +1,3 @@
-import { writeLatin1 } from '../../../base/bytes/latin1.js'
 import { NO_LEASE } from '../../../base/ids.js'
 import { invariant } from '../../../base/invariant.js'
 import { Writer } from '../../../wire/writer.js'
@@ -53,22 +52,20 @@ export function encodeKeysOnly(
 
 /** Runs for every key of a page, so it reserves space once instead of in each writer method. */
 function writeKeyOnly({ attachments, index }: StoreState, slot: number): void {
-  const key = index.keyOf(slot)
-  const { length } = key
+  const length = index.keys.lengthOf(slot)
   writer.reserve(length + FIELDS_BYTES_MAX)
   const { buffer } = writer
   let at = writer.position
   buffer[at++] = KEY
   at = writeCounter(buffer, at, length)
-  writeLatin1(key, buffer, at)
-  at += length
+  at = index.keys.copyTo(slot, buffer, at)
   buffer[at++] = CREATE_REVISION
   at = writeCounter(buffer, at, index.createRevision(slot))
   buffer[at++] = MOD_REVISION
   at = writeCounter(buffer, at, index.chains.main(index.liveLink(slot)))
   buffer[at++] = VERSION
   writer.position = writeCounter(buffer, at, index.version(slot))
-  const lease = attachments.leaseOf(key)
+  const lease = attachments.leaseOf(slot)
   if (lease === NO_LEASE) return
   writer.byte(LEASE)
   writer.id(lease)

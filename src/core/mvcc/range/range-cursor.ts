@@ -232,9 +232,9 @@ export class RangeCursor {
     let bytes = 0
     let isFull = false
     let stoppedAt: string | undefined
-    const visit = (key: string, slot: number): boolean => {
+    const visit = (slot: number): boolean => {
       if (visited++ >= threshold('range/visited-keys', KEYS_PER_CHUNK)) {
-        stoppedAt = key
+        stoppedAt = index.keyOf(slot)
         return false
       }
       const link = index.visibleAt(slot, this.#position.main, this.#position.subEnd)
@@ -243,7 +243,7 @@ export class RangeCursor {
         bytes += bytesToRead(state, slot, link, this.#isKeysOnly)
         isFull = links.length >= kvsMax || (bytes > bytesMax && links.length > 0)
         if (isFull) {
-          stoppedAt = key
+          stoppedAt = index.keyOf(slot)
           return false
         }
         slots.push(slot)

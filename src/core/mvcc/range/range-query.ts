@@ -73,7 +73,7 @@ export function bytesToRead(
   const { index } = state
   const rowBytes = index.chains.rowBytes(link)
   if (!isKeysOnly || !isIndexed(state, slot, link)) return rowBytes
-  return Math.min(rowBytes, index.keyOf(slot).length + FIELDS_BYTES_MAX)
+  return Math.min(rowBytes, index.keys.lengthOf(slot) + FIELDS_BYTES_MAX)
 }
 
 /** The revision that a query reads, or why it cannot. */
@@ -225,7 +225,7 @@ function collect(
   const links: number[] = []
   let count = 0
   let visited = known?.visited ?? 0
-  index.walk(query.key, end, (_, slot) => {
+  index.walk(query.key, end, (slot) => {
     if (known !== undefined && links.length === linksMax) return false
     if (++visited > keysMax) return false
     const link = index.visibleAt(slot, at)

@@ -63,9 +63,9 @@ export class Comparisons {
       holds = slot === NO_SLOT || this.#holdsForSlot(compare, slot, allowance)
     } else {
       const end = endBound(latin1FromBytes(compare.rangeEnd))
-      this.#walk(start, end, allowance.keys + 1, (key, slot) => {
+      this.#walk(start, end, allowance.keys + 1, (slot) => {
         if (allowance.keys <= 0 || allowance.bytes <= 0) {
-          this.#nextKey = key
+          this.#nextKey = index.keyOf(slot)
           return false
         }
         holds = this.#holdsForSlot(compare, slot, allowance)
@@ -81,15 +81,14 @@ export class Comparisons {
     start: string,
     end: string | undefined,
     keysMax: number,
-    visit: (key: string, slot: number) => boolean,
+    visit: (slot: number) => boolean,
   ): void {
     const { index, indexRevision } = this.#state
     if (this.#revision !== indexRevision) {
       index.walk(start, end, visit)
       return
     }
-    const { keys, slots } = index.liveKeys(start, end, keysMax)
-    keys.every((key, at) => visit(key, slots[at] as number))
+    index.liveSlots(start, end, keysMax).every((slot) => visit(slot))
   }
 
   /** True for a key that is not live at the revision. */

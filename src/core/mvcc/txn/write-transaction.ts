@@ -1,7 +1,7 @@
 import { latin1FromBytes } from '../../../base/bytes/latin1.js'
 import { type LeaseId, NO_LEASE, type Revision, revision } from '../../../base/ids.js'
 import { invariant } from '../../../base/invariant.js'
-import { type LiveKeys, NO_SLOT } from '../key-index/key-index.js'
+import { NO_SLOT } from '../key-index/key-index.js'
 import { isWorthReferencing, LargeKeyValue } from '../large-key-value.js'
 import {
   endBound,
@@ -119,7 +119,7 @@ export class WriteTransaction implements OpenTransaction {
         ? new LargePutEvent({ key: name, modRevision, sub, isCreate }, kv)
         : { type: 'PUT', key: name, modRevision, sub, isCreate, kv },
     )
-    this.#attachLease(name, lease, isCreate)
+    this.#attachLease(name, slot, lease)
     return modRevision
   }
 
@@ -129,40 +129,37 @@ export class WriteTransaction implements OpenTransaction {
    */
   deleteRange(key: string, end: string, keysMax = Number.POSITIVE_INFINITY): number {
     invariant(this.#isOpen, 'a transaction is not written after its end')
-    const { attachments, index } = this.#state
+    const { index } = this.#state
     if (end === '') {
       const slot = index.slotOf(key)
       if (slot === NO_SLOT || !index.isLive(slot)) return 0
-      this.#delete(slot)
-      attachments.detach([key])
+      this.#delete(key, slot)
       return 1
     }
-    const live = index.liveKeys(key, endBound(end), keysMax)
-    this.#deleteKeys(live)
-    return live.keys.length
+    const slots = index.liveSlots(key, endBound(end), keysMax)
+    this.#deleteSlots(slots)
+    return slots.length
   }
 
-  /** Deletes live keys, which must be in ascending order. Each counts as one operation. */
-  deleteKeys(keys: readonly string[]): void {
+  /** Deletes the live keys of these slots, in ascending key order. Each counts as one operation. */
+  deleteSlots(slots: Uint32Array): void {
     invariant(this.#isOpen, 'a transaction is not written after its end')
-    this.#deletes += keys.length
-    const slots = Uint32Array.from(keys, (key) => this.#state.index.slotOf(key))
-    this.#deleteKeys({ keys, slots })
+    this.#deletes += slots.length
+    this.#deleteSlots(slots)
   }
 
   /** Many keys are deleted in bulk. */
-  #deleteKeys(live: LiveKeys): void {
+  #deleteSlots(slots: Uint32Array): void {
     const { attachments, index, rows } = this.#state
-    const { keys, slots } = live
-    attachments.detach(keys)
-    if (rows.tombstones === undefined || keys.length < rows.tombstones.keysMin) {
-      for (const slot of slots) this.#delete(slot)
+    if (rows.tombstones === undefined || slots.length < rows.tombstones.keysMin) {
+      for (const slot of slots) this.#delete(index.keyOf(slot), slot)
       return
     }
+    for (const slot of slots) attachments.detach(slot)
     const [main, sub] = [this.beginRevision + 1, this.changeCount]
-    const valueBytes = index.deleteMany(live, main, sub)
+    const valueBytes = index.deleteMany(slots, main, sub)
     this.#list ??= this.#listOfAll()
-    this.#list.addTombstones({ main, sub, keys, valueBytes })
+    this.#list.addTombstones({ main, sub, keys: index.keys.list(slots), valueBytes })
   }
 
   #listOfAll(): ChangeList {
@@ -198,12 +195,12 @@ export class WriteTransaction implements OpenTransaction {
     }
   }
 
-  #delete(slot: number): void {
-    const { index } = this.#state
-    const key = index.keyOf(slot)
+  #delete(key: string, slot: number): void {
+    const { attachments, index } = this.#state
     const main = this.beginRevision + 1
     const sub = this.changeCount
-    index.delete(slot, main, sub)
+    attachments.detach(slot)
+    index.delete(key, slot, main, sub)
     this.#add(deleteEvent(key, { main, sub }))
   }
 
@@ -213,11 +210,11 @@ export class WriteTransaction implements OpenTransaction {
   }
 
   /** Attaches the key to `lease`, and detaches it from its previous lease. */
-  #attachLease(key: string, lease: LeaseId, isCreate: boolean): void {
+  #attachLease(key: string, slot: number, lease: LeaseId): void {
     const { attachments } = this.#state
-    const old = isCreate ? NO_LEASE : attachments.leaseOf(key)
+    const old = attachments.leaseOf(slot)
     if (old === lease) return
-    if (old !== NO_LEASE) attachments.detach([key])
-    if (lease !== NO_LEASE) attachments.attach(lease, key)
+    if (old !== NO_LEASE) attachments.detach(slot)
+    if (lease !== NO_LEASE) attachments.attach(lease, key, slot)
   }
 }

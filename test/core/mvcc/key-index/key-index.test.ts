@@ -13,8 +13,8 @@ function emptyIndex(): KeyIndex {
 /** Each indexed key as `key created/version`, in order, and the number of live keys. */
 function shown(index: KeyIndex): [string[], number] {
   const keys: string[] = []
-  index.walk('', undefined, (key, slot) => {
-    keys.push(`${key} ${index.createRevision(slot)}/${index.version(slot)}`)
+  index.walk('', undefined, (slot) => {
+    keys.push(`${index.keyOf(slot)} ${index.createRevision(slot)}/${index.version(slot)}`)
     return true
   })
   return [keys, index.liveCount]
@@ -34,7 +34,7 @@ test('a recreated key gets a new create revision and version 1', () => {
   const slot = index.put('a', 2, 0)
   index.put('a', 3, 0)
   expect(shown(index)).toEqual([['a 2/2'], 1])
-  index.delete(slot, 4, 0)
+  index.delete('a', slot, 4, 0)
   expect(shown(index)).toEqual([['a 0/0'], 0])
   index.put('a', 5, 0)
   expect(shown(index)).toEqual([['a 5/1'], 1])
@@ -45,7 +45,7 @@ test('a recreated key gets a new create revision and version 1', () => {
 test('a fully compacted key is removed, and its slot is reused', () => {
   const index = emptyIndex()
   const [gone = 0, stays = 0] = ['a', 'b'].map((key, sub) => index.put(key, 2, sub))
-  index.delete(gone, 3, 0)
+  index.delete('a', gone, 3, 0)
   const cuts = vi.spyOn(index.chains as RevisionChains, 'truncate')
   for (const slot of [gone, gone, stays])
     index.compactSlot(slot, { main: 4, keepsTombstone: true }, () => undefined)

@@ -11,7 +11,7 @@ function walkedCount(
   main: number,
 ): number {
   let count = 0
-  index.walk(start, end, (_, slot) => {
+  index.walk(start, end, (slot) => {
     if (index.visibleAt(slot, main) !== 0) count++
     return true
   })
@@ -32,10 +32,10 @@ test('a corrected count equals the count of every key', () => {
     fc.property(fc.array(anyChange), anyKey, fc.option(anyKey), (changes, start, bound) => {
       const index = filled(40)
       for (const [at, [kind, key]] of changes.entries()) {
-        const live = index.liveKeys(key, kind === 'delete' ? `${key}\0` : `${key}~`)
+        const live = index.liveSlots(key, kind === 'delete' ? `${key}\0` : `${key}~`)
         if (kind === 'put') index.put(key, at + 3, 0)
         else if (kind === 'delete prefix') index.deleteMany(live, at + 3, 0)
-        else for (const slot of live.slots) index.delete(slot, at + 3, 0)
+        else for (const slot of live) index.delete(index.keyOf(slot), slot, at + 3, 0)
       }
       const end = bound ?? undefined
       for (let main = 1; main < changes.length + 3; main++) {
@@ -51,7 +51,7 @@ test('only creations and deletions are visited, and never more than the range ha
   const index = filled(100)
   for (let main = 3; main < 1000; main++) index.put('k1', main, 0)
   index.put('other', 1000, 0)
-  index.delete(index.slotOf('k2'), 1001, 0)
+  index.delete('k2', index.slotOf('k2'), 1001, 0)
   expect(index.countLiveAt('k', 'l', 2)).toEqual({ count: 100, visited: 2 })
   expect(index.countLiveAt('k', 'l', 2, 1)).toBeUndefined()
   expect(index.countLiveAt('k99', 'l', 2)).toBeUndefined()

@@ -1,11 +1,19 @@
 // Goal: the table finds exactly the keys that were added. Method: seeded random additions and
 // removals, compared with a Map.
+
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
+import { KeyArena } from '../../../../src/base/keys/key-arena.js'
 import { type HashSeed, SlotTable } from '../../../../src/core/mvcc/key-index/slot-table.js'
+import { arenaOf } from '../../../base/keys/named-slots.js'
 
-function filled(keys: readonly string[], count = keys.length, seed?: HashSeed): SlotTable {
-  const table = new SlotTable(keys, seed)
+function filled(
+  keys: readonly string[],
+  count = keys.length,
+  seed?: HashSeed,
+  arena = arenaOf(keys),
+): SlotTable {
+  const table = new SlotTable(arena, seed)
   for (const [slot, key] of keys.slice(0, count).entries()) {
     table.get(key)
     table.addLastLookup(slot)
@@ -21,7 +29,8 @@ test.each([
   fc.assert(
     fc.property(fc.array(fc.tuple(fc.nat({ max: 400 }), fc.boolean())), (steps) => {
       const keys: string[] = []
-      const table = new SlotTable(keys, seed)
+      const arena = new KeyArena()
+      const table = new SlotTable(arena, seed)
       const present = new Map<string, number>()
       for (const [at, isAdded] of steps) {
         // Lengths of all remainders, bytes above 127 and zeros.
@@ -29,11 +38,11 @@ test.each([
         const slot = table.get(key)
         expect(slot).toBe(present.get(key) ?? -1)
         if (isAdded && slot < 0) {
-          keys.push(key)
+          arena.add(keys.push(key) - 1, key)
           table.addLastLookup(keys.length - 1)
           present.set(key, keys.length - 1)
         } else if (!isAdded && slot >= 0) {
-          table.delete(key)
+          table.delete(slot)
           present.delete(key)
         }
       }
@@ -50,11 +59,11 @@ test('grows to many keys and shrinks to none', () => {
   const table = filled(keys)
   expect(keys.every((key, slot) => table.get(key) === slot)).toBe(true)
   expect(table.get('some/key/x')).toBe(-1)
-  for (const key of keys.filter((_, at) => at % 2 === 0)) table.delete(key)
+  for (let slot = 0; slot < keys.length; slot += 2) table.delete(slot)
   expect(keys.every((key, slot) => table.get(key) === (slot % 2 === 0 ? -1 : slot))).toBe(true)
-  for (const key of keys.filter((_, at) => at % 2 === 1)) table.delete(key)
+  for (let slot = 1; slot < keys.length; slot += 2) table.delete(slot)
   expect(keys.every((key) => table.get(key) === -1)).toBe(true)
-  expect(() => table.delete('some/key/0')).toThrow('present')
+  expect(() => table.delete(0)).toThrow('present')
 })
 
 /** With this seed, both keys of each pair have the same HalfSipHash-1-3. */
@@ -66,10 +75,11 @@ test.each([
 ])('%s and %s collide under one seed only, and are distinguished', (one, other) => {
   /** Keys are compared only where their hashes are equal. */
   const collide = (seed: typeof SEED): boolean => {
-    const keys = [one, other]
-    const table = filled(keys, 1, seed)
+    const arena = arenaOf([one])
+    const table = filled([one], 1, seed, arena)
     expect(table.get(other)).toBe(-1)
-    keys[0] = other
+    arena.delete(0)
+    arena.add(0, other)
     return table.get(other) === 0
   }
   expect([SEED, { ...SEED, low: 1 }, { ...SEED, high: 1 }].map(collide)).toEqual([
@@ -79,6 +89,6 @@ test.each([
   ])
   const table = filled([one, other], 2, SEED)
   expect([table.get(one), table.get(other)]).toEqual([0, 1])
-  table.delete(one)
+  table.delete(0)
   expect([table.get(one), table.get(other)]).toEqual([-1, 1])
 })

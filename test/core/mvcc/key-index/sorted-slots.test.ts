@@ -1,11 +1,13 @@
 // Goal: slots are sorted by key. Method: random keys and worst cases for radix sort, compared with
 // Array.sort.
+
 import fc from 'fast-check'
-import { expect, test } from 'vitest'
+import { expect, test, vi } from 'vitest'
 import { sortedSlots } from '../../../../src/core/mvcc/key-index/sorted-slots.js'
+import { arenaOf } from '../../../base/keys/named-slots.js'
 
 function check(keys: readonly string[]): void {
-  const sorted = [...sortedSlots(keys)].map((slot) => keys[slot])
+  const sorted = [...sortedSlots(arenaOf(keys), keys.length)].map((slot) => keys[slot])
   expect(sorted).toEqual([...keys].sort())
 }
 
@@ -32,13 +34,8 @@ test('reads each key only a few times, despite long common prefixes', () => {
     { length: 2000 },
     (_, at) => `${'x'.repeat(90)}${1000 + ((at * 7) % 2000)}`,
   )
-  let looks = 0
-  const counted = new Proxy(keys, {
-    get: (all, place) => {
-      looks++
-      return Reflect.get(all, place)
-    },
-  })
-  sortedSlots(counted)
-  expect(looks / keys.length).toBeLessThan(10)
+  const arena = arenaOf(keys)
+  const reads = vi.spyOn(arena, 'viewOf')
+  sortedSlots(arena, keys.length)
+  expect(reads.mock.calls.length / keys.length).toBeLessThan(10)
 })

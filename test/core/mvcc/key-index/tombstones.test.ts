@@ -34,11 +34,11 @@ class History {
   /** Deletes one key, or all keys from it on. */
   delete(start: string, isBulk: boolean): void {
     const { index, main } = this
-    const live = index.liveKeys(start, isBulk ? undefined : `${start}\0`)
+    const live = index.liveSlots(start, isBulk ? undefined : `${start}\0`)
     if (isBulk) index.deleteMany(live, main, this.sub)
-    else for (const slot of live.slots) index.delete(slot, main, this.sub)
-    for (const key of live.keys) {
-      const bytes = tombstoneBytes(key)
+    else for (const slot of live) index.delete(index.keyOf(slot), slot, main, this.sub)
+    for (const key of index.keys.list(live)) {
+      const bytes = tombstoneBytes(key.length)
       this.rows.push({ key, main, sub: this.sub++, createRevision: 0, version: 0, bytes })
     }
   }

@@ -21,11 +21,11 @@ const shown = ({ type, key, modRevision, sub, isCreate }: StoreEvent): string =>
 /** A store that uses a bulk deletion for three keys or more. */
 async function withRuns() {
   const { backend, attachments } = await openFixture()
-  const runs: { keys: readonly string[] }[] = []
+  const runs: { keys: Iterable<string> }[] = []
   const rows = new Proxy(backend.rows, {
     get: (all, name) => {
       if (name !== 'tombstones') return Reflect.get(all, name).bind(all)
-      const append = ({ keys }: { keys: string[] }) => runs.push({ keys })
+      const append = ({ keys }: { keys: Iterable<string> }) => runs.push({ keys })
       return { keysMin: 3, append }
     },
   })
@@ -41,7 +41,7 @@ test('a key is attached or detached only when its lease changes', async () => {
   put(store, 'b', 'v')
   remove(store, 'a', 'c')
   expect(attach.mock.calls.map(([lease]) => lease)).toEqual([1n, 2n, 3n])
-  expect(detach.mock.calls.map(([keys]) => keys)).toEqual([['a'], ['a'], ['a', 'b']])
+  expect(detach.mock.calls.map(([slot]) => 'ab'[slot])).toEqual(['a', 'a', 'a', 'b'])
   expect(attachments.leases.size).toBe(0)
 })
 
@@ -61,7 +61,7 @@ test('changes before, between and after bulk deletions keep their order', async 
   const deleted = [...'abcdefgh'].map((key, at) => `10.${at + 1} DELETE ${key}`)
   expect([...events].map(shown)).toEqual(['10.0 CREATE x', ...deleted, '10.9 PUT x'])
   expect([events.length, attachments.leases.size]).toEqual([10, 0])
-  expect(runs.map(({ keys }) => keys.join(''))).toEqual(['abc', 'fgh'])
+  expect(runs.map(({ keys }) => [...keys].join(''))).toEqual(['abc', 'fgh'])
 })
 
 test('a transaction throws if it is used after its end', async () => {

@@ -280,8 +280,10 @@ export const STORE_BUGS: readonly KnownBug[] = [
     create: () => ({
       member: (_place, member) => {
         const { lessor } = member.state
-        const keysOf = lessor.keyChunksOf.bind(lessor)
-        lessor.keyChunksOf = (id) => [[...keysOf(id)].flat().slice(1)]
+        const slotsOf = lessor.slotChunksOf.bind(lessor)
+        lessor.slotChunksOf = (id) => [
+          Uint32Array.from([...slotsOf(id)].flatMap((slots) => [...slots]).slice(1)),
+        ]
       },
     }),
   },

@@ -17,6 +17,7 @@ const CHOICES: Readonly<Record<ThresholdName, readonly number[]>> = {
   'admission/apply-lag-entries': [3, 20, 100],
   'admission/batch-quanta': [1, 2],
   'admission/loaded-rounds': [1, 4],
+  'keys/page-bytes': [128, 512],
   'large-map/shard-entries': [1, 4],
   'member/answered-read-rounds': [1, 3],
   'member/forwarded-bytes': BYTES,

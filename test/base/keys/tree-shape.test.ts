@@ -1,8 +1,20 @@
 // Goal: the key tree stays shallow and dense, and a range query touches few other keys. Method:
 // inspect the nodes of a bulk-loaded tree after inserts and removals, and count key accesses.
-import { expect, test } from 'vitest'
-import { KeyTree } from '../../../../src/core/mvcc/key-index/key-tree.js'
-import { KeyTreeBuilder, type Node } from '../../../../src/core/mvcc/key-index/key-tree-builder.js'
+import { afterEach, beforeEach, expect, test, vi } from 'vitest'
+import { setSimulationSeam } from '../../../src/base/fault-injection/buggify.js'
+import { buildNodes, type KeyNode } from '../../../src/base/keys/key-nodes.js'
+import { KeyTree } from '../../../src/base/keys/key-tree.js'
+import { NamedSlots } from './named-slots.js'
+
+// Leaves are as wide as inner nodes here, which keeps the trees small.
+beforeEach(() =>
+  setSimulationSeam({
+    buggify: () => false,
+    mark: () => undefined,
+    threshold: (name) => (name === 'large-map/shard-entries' ? 64 : undefined),
+  }),
+)
+afterEach(() => setSimulationSeam(undefined))
 
 const name = (at: number): string => `k${String(at).padStart(6, '0')}`
 const range = (from: number, until: number) =>
@@ -10,41 +22,30 @@ const range = (from: number, until: number) =>
 
 /** A tree of `count` live keys, with gaps between them for further keys. */
 function built(count: number) {
-  const keys = new KeyTreeBuilder()
-  for (const at of range(0, count)) keys.append(`${name(at)}000`, at, true)
-  const root = keys.tree()
-  const seen = { looks: 0 }
-  const dead = new Set<number>()
-  const tree = new KeyTree((slot) => {
-    seen.looks++
-    return !dead.has(slot)
-  })
-  tree.build({ tree: () => root } as KeyTreeBuilder)
-  const kill = (at: number): void => {
-    dead.add(at)
-    tree.addLive(`${name(at)}000`, -1)
-  }
+  const slots = new NamedSlots()
+  const sorted = Uint32Array.from(range(0, count), (at) => slots.slotOf(`${name(at)}000`))
+  const root = buildNodes(slots.arena, sorted, () => true)
+  const tree = new KeyTree(slots.arena, root)
+  const add = (key: string): void => tree.insert(key, slots.slotOf(key))
   return {
     root,
     tree,
-    seen,
-    kill,
+    arena: slots.arena,
+    add,
+    kill: (at: number) => tree.setLive(`${name(at)}000`, at, false),
     /** Inserts `more` ascending keys after the key `at`. */
     addBehind: (at: number, more: number) => {
-      for (const next of range(100, 100 + more)) tree.insert(`${name(at)}${next}`, -1)
+      for (const next of range(100, 100 + more)) add(`${name(at)}${next}`)
     },
     remove: (from: number, until: number) => {
-      for (const at of range(from, until)) {
-        kill(at)
-        tree.remove(`${name(at)}000`)
-      }
+      for (const at of range(from, until)) tree.remove(`${name(at)}000`, at)
     },
   }
 }
 
-const childrenOf = (node: Node | undefined) => (node?.kind === 'inner' ? node.children : [])
-const widths = (node: Node | undefined): number[] =>
-  childrenOf(node).map((child) => (child.kind === 'leaf' ? child.keys : child.children).length)
+const childrenOf = (node: KeyNode | undefined) => (node?.kind === 'inner' ? node.children : [])
+const widths = (node: KeyNode | undefined): number[] =>
+  childrenOf(node).map((child) => (child.kind === 'leaf' ? child.width : child.children.length))
 
 function liveSlots(tree: KeyTree, start: string, end: string | undefined, max: number): number[] {
   const slots: number[] = []
@@ -64,24 +65,31 @@ test('a bulk-loaded tree leaves free space in each node, and has no empty node',
 
 test('ascending inserts fill leaves completely, and other inserts split them in half', () => {
   const { root, addBehind } = built(112)
-  addBehind(0, 8)
-  addBehind(111, 8)
-  expect(widths(root)).toEqual([64, 64])
+  addBehind(0, 7)
+  addBehind(111, 7)
+  expect(widths(root)).toEqual([63, 63])
   addBehind(1, 1)
   addBehind(112, 1)
-  expect(widths(root)).toEqual([32, 33, 64, 1])
+  expect(widths(root)).toEqual([32, 32, 63, 1])
+})
+
+test('keys that descend towards a full leaf share their leaves', () => {
+  const { root, add, addBehind } = built(112)
+  addBehind(111, 7)
+  for (const at of range(200, 240).reverse()) add(name(at))
+  expect(widths(root)).toEqual([56, 63, 40])
 })
 
 test('inner nodes are split in the same way', () => {
   const { root, tree, addBehind } = built(2 * 56 * 56)
-  for (const leaf of range(0, 8)) addBehind(56 * leaf, 9)
-  addBehind(9999, 8 + 8 * 64)
-  expect(widths(root)).toEqual([64, 64])
-  addBehind(56 * 8, 9)
+  for (const leaf of range(0, 7)) addBehind(56 * leaf, 8)
+  addBehind(9999, 7 + 7 * 63)
+  expect(widths(root)).toEqual([63, 63])
+  addBehind(56 * 8, 8)
   addBehind(10_000, 1)
-  expect(widths(root)).toEqual([32, 33, 64, 1])
-  expect(tree.countLive(name(56 * 56), undefined)).toBe(56 * 56 + 521)
-  expect(tree.countLive('', name(56 * 56))).toBe(56 * 56 + 81)
+  expect(widths(root)).toEqual([32, 32, 63, 1])
+  expect(tree.countLive(name(56 * 56), undefined)).toBe(56 * 56 + 449)
+  expect(tree.countLive('', name(56 * 56))).toBe(56 * 56 + 64)
 })
 
 test.each([
@@ -100,6 +108,12 @@ test('a leaf of more than 20 keys is not merged, however small its neighbour is'
   const { root, remove } = built(57)
   remove(0, 35)
   expect(widths(root)).toEqual([21, 1])
+})
+
+test('an empty leaf is dropped, however large its neighbours are', () => {
+  const { root, remove } = built(168)
+  remove(56, 112)
+  expect(widths(root)).toEqual([56, 56])
 })
 
 test('inner nodes merge too, and lookups stay correct', () => {
@@ -124,13 +138,11 @@ test('live keys of a range are listed in order up to a limit', () => {
   expect(listed(198, undefined, 99)).toEqual([198, 199])
 })
 
-test('a small range query touches no leaf after the range', () => {
-  const { root, tree, seen } = built(200)
-  Object.defineProperty(childrenOf(root)[2], 'keys', {
-    get: () => expect.unreachable('a leaf behind the range was looked at'),
-  })
-  expect(liveSlots(tree, name(50), name(60), 99)).toHaveLength(10)
-  expect(liveSlots(tree, name(50), undefined, 62)).toHaveLength(62)
-  // A leaf records whether all its keys are live.
-  expect(seen.looks).toBe(0)
+test('a range query compares keys only in its first and last leaf', () => {
+  const { tree, arena } = built(2000)
+  const compare = vi.spyOn(arena, 'compare')
+  expect(liveSlots(tree, name(50), name(1500), 9999)).toHaveLength(1450)
+  expect(new Set(compare.mock.calls.map(([slot]) => Math.floor(slot / 56)))).toEqual(
+    new Set([0, 26]),
+  )
 })

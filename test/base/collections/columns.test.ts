@@ -1,7 +1,7 @@
 // Goal: a column stores numbers at any index, and returns 0 elsewhere. Method: indexes around its
 // chunk boundaries.
 import { expect, test } from 'vitest'
-import { CounterColumn, WordColumn } from '../../../../src/core/mvcc/key-index/columns.js'
+import { CounterColumn, WordColumn } from '../../../src/base/collections/columns.js'
 
 test.each([
   ['counters', CounterColumn, Number.MAX_SAFE_INTEGER],
