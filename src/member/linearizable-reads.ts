@@ -3,6 +3,7 @@ import { buggify, mark, threshold } from '../base/fault-injection/buggify.js'
 import { goDuration } from '../base/format/go-duration.js'
 import { type LogIndex, NO_MEMBER } from '../base/ids.js'
 import { invariant } from '../base/invariant.js'
+import { ALLOWANCE_MS } from '../base/scheduling/iteration-budget.js'
 import { MemoryBudget } from '../base/scheduling/memory-budget.js'
 import type { MemberOptions } from './member-options.js'
 import { requestTimeoutMs } from './member-settings.js'
@@ -40,8 +41,6 @@ interface Round {
 const READ_RETRY_MS = 500
 /** Maximum number of rounds that wait for their index to be applied; further reads stay queued. */
 const ANSWERED_ROUNDS_MAX = 1024
-/** Reads that are ready yield to the event loop after this long. */
-const RUN_SLICE_MS = 8
 /** Heap size of a waiting read with its decoded request and callbacks, without the keys. */
 const READ_BYTES = 512
 /** Reads may always use this much, so that health checks and leases work under memory pressure. */
@@ -166,7 +165,7 @@ export class LinearizableReads {
       invariant(round.index !== undefined, 'a completed ReadIndex round has an index')
       if (round.index > applied) return
       this.#answered.shift()
-      untilMs ??= clock.monotonicMs() + RUN_SLICE_MS
+      untilMs ??= clock.monotonicMs() + ALLOWANCE_MS.readyReads
       for (const [at, read] of round.reads.entries()) {
         if (clock.monotonicMs() > untilMs || (at > 0 && buggify('member/apply-one'))) {
           this.#yieldToEventLoop({ ...round, reads: round.reads.slice(at) })

@@ -1,4 +1,5 @@
 /** Sends a directory listing or a long value while it is produced, with backpressure. */
+import { ALLOWANCE_MS } from '../../base/scheduling/iteration-budget.js'
 import type { MemoryBudget } from '../../base/scheduling/memory-budget.js'
 import type { V2Listing } from '../../core/v2store/listing.js'
 import type { ChunkWriter, IndexHeaders, Reply } from '../../net/http1/response/reply.js'
@@ -7,8 +8,6 @@ import { CHUNK_LENGTH, writePaced } from './paced-text.js'
 
 /** A longer value is sent in chunks. */
 export const WHOLE_VALUE_LENGTH_MAX = 4 * CHUNK_LENGTH
-/** The steps of all listings share this much of one event-loop iteration, ms. */
-const ITERATION_MS = 4
 
 /** The listings that can continue, in round-robin order. Each holds a part of the memory budget. */
 const runnable = new Set<() => void>()
@@ -18,7 +17,7 @@ function schedule(): void {
   if (isScheduled || runnable.size === 0) return
   isScheduled = true
   setImmediate(() => {
-    const endMs = performance.now() + ITERATION_MS
+    const endMs = performance.now() + ALLOWANCE_MS.v2Responses
     for (const step of runnable) {
       runnable.delete(step)
       step()

@@ -1,7 +1,6 @@
 import { FifoQueue } from './fifo-queue.js'
+import { ALLOWANCE_MS } from './iteration-budget.js'
 
-/** The time for new input in one event-loop iteration, and again for the input that has waited. */
-export const QUANTUM_MS = 10
 /** Less time than this carries over, so that a single small request needs no further iteration. */
 const CARRIED_MS_MAX = 1
 /** The input that may wait: a share of the memory budget, up to a maximum. */
@@ -44,7 +43,9 @@ export class SharedQuantum {
    * memory reservation, so once there is too much of it, each connection gets a quantum of its own.
    */
   get leftMs(): number {
-    return this.#waiting.bytes > this.#waitingBytesMax ? QUANTUM_MS : QUANTUM_MS - this.#spentMs
+    return this.#waiting.bytes > this.#waitingBytesMax
+      ? ALLOWANCE_MS.newInput
+      : ALLOWANCE_MS.newInput - this.#spentMs
   }
 
   spend(ms: number): void {
@@ -66,7 +67,11 @@ export class SharedQuantum {
 
   readonly #resumeSome = (): void => {
     this.#spentMs = 0
-    for (let left = this.#waiting.count; left > 0 && this.#spentMs < QUANTUM_MS; left--)
+    for (
+      let left = this.#waiting.count;
+      left > 0 && this.#spentMs < ALLOWANCE_MS.waitingInput;
+      left--
+    )
       this.#waiting.shift()?.resume()
     this.#spentMs = 0
     this.#isScheduled = false

@@ -3,6 +3,7 @@ import { buggify, mark } from '../../base/fault-injection/buggify.js'
 import { failpoint, failpointDefers, failpoints } from '../../base/fault-injection/failpoints.js'
 import type { LogIndex } from '../../base/ids.js'
 import { invariant } from '../../base/invariant.js'
+import { ALLOWANCE_MS } from '../../base/scheduling/iteration-budget.js'
 import type { MemoryStorage } from '../../core/raft/memory-storage.js'
 import {
   hardStateOf,
@@ -19,9 +20,6 @@ import { CommitBarrier } from './commit-barrier.js'
 import type { LateHeartbeats } from './late-heartbeats.js'
 import type { Leadership } from './leadership.js'
 import type { DurableWrite, WalWriter } from './wal-writer.js'
-
-/** Applying yields to the event loop after this long. */
-const APPLY_SLICE_MS = 8
 
 /**
  * - idle: nothing happens until the next input.
@@ -477,7 +475,7 @@ export class RaftLoop {
       if (!backendKeepsUp(this.#resume)) return this.#pause()
       while (work.next < work.entries.length) {
         // Checked for every entry, because any of them may have waited for the disk.
-        if (this.appliedIndex > startIndex && clock.monotonicMs() - startedMs >= APPLY_SLICE_MS)
+        if (this.appliedIndex > startIndex && clock.monotonicMs() - startedMs >= ALLOWANCE_MS.apply)
           return this.#yieldToEventLoop()
         const entry = work.entries[work.next]
         invariant(entry !== undefined, 'an entry to apply exists')

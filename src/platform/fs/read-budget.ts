@@ -1,5 +1,5 @@
-/** How long the main thread may wait for the disk in one event-loop iteration, ms. */
-const WAIT_MS_MAX = 20
+import { ALLOWANCE_MS } from '../../base/scheduling/iteration-budget.js'
+
 /** Upper estimate of a read from the page cache, which does not count as waiting. */
 const CACHED_READ_MS = 0.02
 const CACHED_BYTES_PER_MS = 512 * 1024
@@ -12,7 +12,7 @@ export class ReadBudget {
   }
 
   get isSpent(): boolean {
-    return this.#waitedMs >= WAIT_MS_MAX
+    return this.#waitedMs >= ALLOWANCE_MS.diskWait
   }
 
   get waitedMs(): number {

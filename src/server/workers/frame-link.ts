@@ -6,8 +6,8 @@ import {
   releaseParts,
 } from '../../base/bytes/buffer-pool.js'
 import { invariant } from '../../base/invariant.js'
+import { ALLOWANCE_MS } from '../../base/scheduling/iteration-budget.js'
 import type { MemoryBudget } from '../../base/scheduling/memory-budget.js'
-import { QUANTUM_MS } from '../../base/scheduling/shared-quantum.js'
 import { Writer } from '../../wire/writer.js'
 import { BODY, FRAME_HEADER_BYTES, writeUint32 } from './frame-header.js'
 import { FrameReader, type FrameReceiver } from './frame-reader.js'
@@ -231,7 +231,7 @@ export class FrameLink {
     }
     if (this.#waiting.length === 0) this.#drainListener?.()
     let receivedBytes = 0
-    const untilMs = performance.now() + QUANTUM_MS
+    const untilMs = performance.now() + ALLOWANCE_MS.newInput
     while (!this.#isClosed) {
       const count = this.#reader.read(untilMs)
       if (count === 0) {

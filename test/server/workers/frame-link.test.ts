@@ -2,7 +2,7 @@
 // is woken once per event-loop iteration. Method: two ends in one thread, over ring buffers much
 // smaller than the data.
 import { expect, onTestFinished, test, vi } from 'vitest'
-import { QUANTUM_MS } from '../../../src/base/scheduling/shared-quantum.js'
+import { ALLOWANCE_MS } from '../../../src/base/scheduling/iteration-budget.js'
 import { RingReader, RingWriter, ringMemory } from '../../../src/server/workers/ring-buffer.js'
 import { sendResponse } from '../../../src/server/workers/stream-responses.js'
 import { until } from '../../support/until.js'
@@ -81,7 +81,9 @@ test('a response shared by many calls is written once, followed by their slots',
 
 test('slow frames of one batch are spread over event-loop iterations, in order', async () => {
   const seen: (number | 'iteration')[] = []
-  const now = vi.spyOn(performance, 'now').mockImplementation(() => 0.75 * QUANTUM_MS * seen.length)
+  const now = vi
+    .spyOn(performance, 'now')
+    .mockImplementation(() => 0.75 * ALLOWANCE_MS.newInput * seen.length)
   onTestFinished(() => now.mockRestore())
   const { thread } = linkPair({
     thread: none,

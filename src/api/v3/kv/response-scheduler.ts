@@ -1,9 +1,7 @@
 import { FairQueue, NO_CLIENT } from '../../../base/scheduling/fair-queue.js'
+import { ALLOWANCE_MS } from '../../../base/scheduling/iteration-budget.js'
 import { eventLoopScheduler } from '../../../platform/system.js'
 import type { Scheduler } from '../../../ports/clock.js'
-
-/** Time slice per event-loop iteration, ms. A single task takes less than 2 ms. */
-const TIME_SLICE_MS = 1
 
 type Task = () => void
 
@@ -76,7 +74,7 @@ export class ResponseScheduler implements TaskScheduler {
   /** Whether a task may run at once: the queue is empty and the time slice is not used up. */
   get isFree(): boolean {
     if (this.#waiting.count > 0) return false
-    if (this.#isScheduled) return this.#nowMs() - this.#sliceStartMs < TIME_SLICE_MS
+    if (this.#isScheduled) return this.#nowMs() - this.#sliceStartMs < ALLOWANCE_MS.v3Responses
     this.#schedule()
     return true
   }
@@ -94,6 +92,6 @@ export class ResponseScheduler implements TaskScheduler {
     // Schedule first, because a task may throw.
     this.#schedule()
     do this.#waiting.shift()?.()
-    while (this.#waiting.count > 0 && this.#nowMs() - this.#sliceStartMs < TIME_SLICE_MS)
+    while (this.#waiting.count > 0 && this.#nowMs() - this.#sliceStartMs < ALLOWANCE_MS.v3Responses)
   }
 }

@@ -1,6 +1,7 @@
 import type { ErrorCode } from '../../../base/errors.js'
 import { type LeaseId, leaseId } from '../../../base/ids.js'
 import { FifoQueue } from '../../../base/scheduling/fifo-queue.js'
+import { ALLOWANCE_MS } from '../../../base/scheduling/iteration-budget.js'
 import { outOfMemory } from '../../../net/grpc/call-failures.js'
 import { MemoryCall } from '../../../net/grpc/memory-call.js'
 import type { RequestListener, RpcFailure, StreamCall } from '../../../ports/rpc.js'
@@ -14,11 +15,6 @@ export const RENEWALS_IN_FLIGHT_MAX = 128
 /** Renewals that one stream may have pending without a reservation, and the size of each more. */
 const UNCOUNTED_RENEWALS = 4
 const RENEWAL_BYTES = 1024
-/**
- * A stream yields after its permission checks have taken this long. A check can visit thousands of
- * keys, and one HTTP/2 frame can hold 2,000 renewals.
- */
-const CHECKS_SLICE_MS = 10
 
 type KeepAliveCall = StreamCall<Encodable<typeof LeaseKeepAliveResponse>>
 
@@ -69,7 +65,8 @@ export class KeepAliveStream implements RequestListener<LeaseKeepAliveRequest> {
     this.#isDispatching = true
     for (;;) {
       const isOpen = !this.#isFinished && !this.#call.isCancelled
-      const mustWait = this.#inFlight >= RENEWALS_IN_FLIGHT_MAX || this.#checksMs > CHECKS_SLICE_MS
+      const mustWait =
+        this.#inFlight >= RENEWALS_IN_FLIGHT_MAX || this.#checksMs > ALLOWANCE_MS.keepAliveChecks
       if (isOpen && mustWait) break
       const renewal = this.#queued.shift()
       if (renewal === undefined) break
@@ -113,7 +110,7 @@ export class KeepAliveStream implements RequestListener<LeaseKeepAliveRequest> {
     const requested = { operation: 'leaseKeepAlive', request: { ID } } as const
     const refusal = checkPermission(this.#context, this.#call, requested)
     this.#checksMs += member.nowMs() - startedMs
-    if (this.#checksMs > CHECKS_SLICE_MS) setImmediate(this.#resume)
+    if (this.#checksMs > ALLOWANCE_MS.keepAliveChecks) setImmediate(this.#resume)
     return refusal
   }
 

@@ -1,6 +1,7 @@
 // Goal: a fast sender does not starve other connections. Method: a fake socket that records pauses.
 import { expect, test } from 'vitest'
-import { QUANTUM_MS, SharedQuantum } from '../../../../src/base/scheduling/shared-quantum.js'
+import { ALLOWANCE_MS } from '../../../../src/base/scheduling/iteration-budget.js'
+import { SharedQuantum } from '../../../../src/base/scheduling/shared-quantum.js'
 import { ReadQuantum } from '../../../../src/net/http2/framing/read-quantum.js'
 
 const MUCH = 1 << 20
@@ -29,11 +30,11 @@ test('a connection that exceeds its read quantum is paused until the next event-
 
 test('once too much input waits, connections no longer wait for the shared time', () => {
   const shared = new SharedQuantum(setImmediate, 16 * 1000)
-  shared.spend(QUANTUM_MS)
+  shared.spend(ALLOWANCE_MS.newInput)
   shared.wait(() => undefined, 1000)
   expect(shared.leftMs).toBe(0)
   shared.wait(() => undefined, 1)
-  expect([shared.leftMs, shared.isFull]).toEqual([QUANTUM_MS, false])
+  expect([shared.leftMs, shared.isFull]).toEqual([ALLOWANCE_MS.newInput, false])
   shared.wait(() => undefined, 16 * 1024 ** 2)
   expect(shared.isFull).toBe(true)
 })
