@@ -294,6 +294,21 @@ describe('transaction checks', () => {
       { success: [txnOp({ success: [deleteOp('a')] }), putOp('a')] },
       true,
     ],
+    [
+      'a nested deletion and a put in the other branch',
+      { success: [txnOp({ success: [deleteOp('a')], failure: [putOp('a')] })] },
+      false,
+    ],
+    [
+      'a nested put before a nested deletion, which etcd overlooks',
+      { success: [txnOp({ success: [putOp('a')] }), txnOp({ success: [deleteOp('a')] })] },
+      false,
+    ],
+    [
+      'a put in one branch, and two in the other',
+      { success: [txnOp({ success: [putOp('a')], failure: [putOp('a'), putOp('a')] })] },
+      true,
+    ],
   ])('%s', (_, request, isRefused) => {
     expect(check(request)).toBe(isRefused ? 'DUPLICATE_KEY' : undefined)
   })
