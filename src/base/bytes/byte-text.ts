@@ -78,7 +78,7 @@ export function textFromBytes(bytes: Uint8Array): string {
 }
 
 /** Writes the UTF-8 encoding of `code` at `at`. Returns the end offset. */
-function putCharacter(bytes: Uint8Array, at: number, code: number): number {
+export function putCharacter(bytes: Uint8Array, at: number, code: number): number {
   let end = at
   if (code < 0x80) {
     bytes[end++] = code

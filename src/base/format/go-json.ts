@@ -2,24 +2,25 @@
  * JSON strings as Go's encoding/json writes them, for data whose exact bytes matter: the v2 store
  * in snapshots, members in Raft entries, and `/members` between members.
  */
-import { bytesFromText } from '../bytes/byte-text.js'
+import { bytesFromText, putCharacter, textFromBytes } from '../bytes/byte-text.js'
 import { invariant } from '../invariant.js'
-import { TextBuilder } from './text-builder.js'
 
-const hex4 = (code: number): string => `\\u${code.toString(16).padStart(4, '0')}`
+const codeOf = (character: string): number => character.charCodeAt(0)
+const BACKSLASH = codeOf('\\')
+/** Follows the backslash in an escape with four hex digits. */
+const UNICODE = codeOf('u')
+const HEX_DIGITS = Uint8Array.from('0123456789abcdef', codeOf)
+const ESCAPE_BYTES_MAX = 6
 
-/** The escape of each ASCII character that has one in Go. */
-const ASCII_ESCAPES = Array.from({ length: 0x80 }, (_, code): string | undefined => {
+/** For each ASCII character, what follows the backslash in Go's escape; 0 if it has none. */
+const ASCII_ESCAPES = Uint8Array.from({ length: 0x80 }, (_, code) => {
   const character = String.fromCharCode(code)
-  if ('"\\\n\r\t'.includes(character)) return JSON.stringify(character).slice(1, -1)
-  return code < 0x20 || '<>&'.includes(character) ? hex4(code) : undefined
+  if ('"\\\n\r\t'.includes(character)) return JSON.stringify(character).charCodeAt(2)
+  return code < 0x20 || '<>&'.includes(character) ? UNICODE : 0
 })
 
-/** The escape for one UTF-16 unit, or undefined if Go needs none. The caller handles surrogates. */
-function escapeOf(code: number): string | undefined {
-  if (code < 0x80) return ASCII_ESCAPES[code]
-  return code === 0x2028 || code === 0x2029 ? hex4(code) : undefined
-}
+/** The UTF-8 that `escapeEach` is writing. */
+const chunk = new Uint8Array(16 * 1024)
 
 const isHighSurrogate = (code: number): boolean => code >= 0xd800 && code <= 0xdbff
 const isLowSurrogate = (code: number): boolean => code >= 0xdc00 && code <= 0xdfff
@@ -44,26 +45,35 @@ export const quoteGo = (text: string): string => quote(text, 'shown')
 /** Like `quoteGo`, but lossless: a byte that is not UTF-8 can be read back (see RawBytes). */
 export const quoteExact = (text: string): string => quote(text, 'kept')
 
-const escapeOfLone = (code: number, rawBytes: RawBytes): string =>
-  rawBytes === 'shown' ? '\\ufffd' : hex4(code)
+const quote = (text: string, rawBytes: RawBytes): string =>
+  DIFFERS_IN_GO.test(text) ? `"${escapeEach(text, rawBytes)}"` : JSON.stringify(text)
 
-function quote(text: string, rawBytes: RawBytes): string {
-  if (!DIFFERS_IN_GO.test(text)) return JSON.stringify(text)
-  const out = new TextBuilder()
-  let flushed = 0
+/** Writes bytes, because a string for each escape would take several times as long. */
+function escapeEach(text: string, rawBytes: RawBytes): string {
+  let out = ''
+  let length = 0
   for (let at = 0; at < text.length; at++) {
-    const code = text.charCodeAt(at)
-    if (isHighSurrogate(code) && isLowSurrogate(text.charCodeAt(at + 1))) {
-      at++
+    if (length > chunk.length - ESCAPE_BYTES_MAX) {
+      out += textFromBytes(chunk.subarray(0, length))
+      length = 0
+    }
+    const code = text.codePointAt(at) ?? 0
+    if (code > 0xffff) at++
+    const isLone = code >= 0xd800 && code <= 0xdfff
+    const isSpecial = isLone || code === 0x2028 || code === 0x2029
+    const letter = code < 0x80 ? (ASCII_ESCAPES[code] ?? 0) : isSpecial ? UNICODE : 0
+    if (letter === 0) {
+      length = putCharacter(chunk, length, code)
       continue
     }
-    const isLone = isHighSurrogate(code) || isLowSurrogate(code)
-    const written = isLone ? escapeOfLone(code, rawBytes) : escapeOf(code)
-    if (written === undefined) continue
-    out.add(text.slice(flushed, at) + written)
-    flushed = at + 1
+    chunk[length++] = BACKSLASH
+    chunk[length++] = letter
+    if (letter !== UNICODE) continue
+    const unit = isLone && rawBytes === 'shown' ? 0xfffd : code
+    for (let shift = 12; shift >= 0; shift -= 4)
+      chunk[length++] = HEX_DIGITS[(unit >> shift) & 0xf] ?? 0
   }
-  return `"${out.text()}${text.slice(flushed)}"`
+  return out + textFromBytes(chunk.subarray(0, length))
 }
 
 /** Matches any UTF-16 unit other than ASCII that needs no escaping. */
@@ -89,6 +99,18 @@ export class Quoter {
     const quoted = quote(text, this.#rawBytes)
     if (this.isAscii && NOT_ASCII.test(quoted)) this.isAscii = false
     return quoted
+  }
+
+  /** The result of `quote` in parts, each from about `length` characters of the text. */
+  *quoteInParts(text: string, length: number): Generator<string, void, void> {
+    yield '"'
+    for (let start = 0; start < text.length; ) {
+      const isPairAtEnd = (text.codePointAt(start + length - 1) ?? 0) > 0xffff
+      const part = text.slice(start, start + length + (isPairAtEnd ? 1 : 0))
+      start += part.length
+      yield isPlainText(part) ? part : this.quote(part).slice(1, -1)
+    }
+    yield '"'
   }
 }
 

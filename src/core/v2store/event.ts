@@ -4,7 +4,7 @@
  */
 import { isPlainText, Quoter } from '../../base/format/go-json.js'
 import { formatRfc3339Nano } from '../../base/format/rfc3339.js'
-import { type WriteText, writeQuoted } from './text-chunks.js'
+import { quotedParts, type WriteText } from './text-chunks.js'
 
 /** The action, with etcd's names. */
 export type V2Action =
@@ -152,24 +152,31 @@ export function encodeV2Event(event: V2Event, keyPrefix = '', quoter = new Quote
   return `{"action":"${event.action}","node":${node}${prev}${refresh}`
 }
 
-/** Writes the snapshot JSON of a file event, with each value as a separate chunk. */
-export function writeFileEvent(event: V2Event, write: WriteText): void {
-  const style = { prefix: '', quoter: new Quoter('kept') }
-  const writeNode = (node: V2NodeView): void => {
-    if (node.value === undefined || node.key === '') {
-      write(encodeNode(node, style))
-      return
-    }
-    write(`{"key":${style.quoter.quote(node.key)},"value":`)
-    writeQuoted(node.value, write)
-    const rest = encodeNode({ ...node, key: '', value: undefined }, style)
-    write(rest === '{}' ? '}' : `,${rest.slice(1)}`)
+/** The JSON of a node in parts. A long value is quoted as its parts are requested. */
+export function* nodeParts(node: V2NodeView, style: Style): Generator<string, void, void> {
+  const key = stripPrefix(node.key, style.prefix)
+  if (node.value === undefined || key === '') {
+    yield encodeNode(node, style)
+    return
   }
-  write(`{"action":"${event.action}","node":`)
-  writeNode(event.node)
+  yield `{"key":${style.quoter.quote(key)},"value":`
+  yield* quotedParts(node.value, style.quoter)
+  const rest = encodeNode({ ...node, key: '', value: undefined }, style)
+  yield rest === '{}' ? '}' : `,${rest.slice(1)}`
+}
+
+/** Like `encodeV2Event`, in the parts of `nodeParts`. */
+export function* eventParts(event: V2Event, style: Style): Generator<string, void, void> {
+  yield `{"action":"${event.action}","node":`
+  yield* nodeParts(event.node, style)
   if (event.prevNode !== undefined) {
-    write(',"prevNode":')
-    writeNode(event.prevNode)
+    yield ',"prevNode":'
+    yield* nodeParts(event.prevNode, style)
   }
-  write(event.refresh ? ',"refresh":true}' : '}')
+  yield event.refresh ? ',"refresh":true}' : '}'
+}
+
+/** Writes the snapshot JSON of a file event, without concatenating its values. */
+export function writeFileEvent(event: V2Event, write: WriteText): void {
+  for (const part of eventParts(event, { prefix: '', quoter: new Quoter('kept') })) write(part)
 }

@@ -1,6 +1,6 @@
 /** Encodes text as UTF-8 without ever holding it in memory as one string. */
 import { chunkBytesMax } from '../../base/bytes/large-bytes.js'
-import { isPlainText, quoteExact } from '../../base/format/go-json.js'
+import { Quoter, quoteExact } from '../../base/format/go-json.js'
 
 /** Receives the next text, which does not end inside a surrogate pair. */
 export type WriteText = (chunk: string) => void
@@ -14,15 +14,14 @@ const utf8 = new TextEncoder()
 export const isLongValue = (value: string | undefined): boolean =>
   value !== undefined && value.length >= RUN_LENGTH
 
+/** A quoted value in parts that take a fraction of a millisecond each. */
+export const quotedParts = (value: string, quoter: Quoter): Iterable<string> =>
+  quoter.quoteInParts(value, RUN_LENGTH)
+
 /** Writes the result of `quoteExact`. */
 export function writeQuoted(value: string, write: WriteText): void {
-  if (!isLongValue(value) || !isPlainText(value)) {
-    write(quoteExact(value))
-    return
-  }
-  write('"')
-  write(value)
-  write('"')
+  if (isLongValue(value)) for (const part of quotedParts(value, new Quoter('kept'))) write(part)
+  else write(quoteExact(value))
 }
 
 /** Collects text, and encodes it into chunks that share one buffer. */

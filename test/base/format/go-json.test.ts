@@ -24,6 +24,12 @@ describe('quoteGo', () => {
     expect(characters.filter(differs)).toEqual([])
   })
 
+  test('writes a long text like its repeated part', () => {
+    const part = '<\ufeff\ufffd\udc80é\u{1f600}\n'
+    const expected = `"${quoteGo(part).slice(1, -1).repeat(5000)}"`
+    expect(quoteGo(part.repeat(5000)) === expected).toBe(true)
+  })
+
   test('is read back by any JSON parser', () => {
     fc.assert(
       fc.property(fc.string({ unit: 'binary' }), (text) => {
@@ -49,6 +55,14 @@ describe('Quoter', () => {
         expect(quoted).toEqual(texts.map(quoteGo))
         const all = quoted.join('')
         expect(quoter.isAscii).toBe(Buffer.byteLength(all) === all.length)
+      }),
+    )
+  })
+
+  test('quotes the same in parts of any length', () => {
+    fc.assert(
+      fc.property(text, fc.integer({ min: 1, max: 4 }), (one, length) => {
+        expect([...new Quoter().quoteInParts(one, length)].join('')).toBe(quoteGo(one))
       }),
     )
   })
