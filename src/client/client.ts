@@ -10,6 +10,7 @@ import { Renewals, renewOnce } from './lease/renewals.js'
 import type { PasswordSource } from './login.js'
 import { SharedByMetadata } from './shared-by-metadata.js'
 import { type Endpoint, endpointsIn, parseEndpoint } from './transport/endpoint.js'
+import type { ConnectionOptions } from './transport/endpoint-connection.js'
 import { NetworkChannel } from './transport/network-channel.js'
 import { type ClientTls, type TlsDialer, tlsDialer } from './transport/tls.js'
 import { Watch, type WatchHost, type WatchOptions } from './watch/watch.js'
@@ -80,12 +81,15 @@ export class EtcdClient {
   #endpoints: readonly string[]
 
   /** Throws if an endpoint is invalid or a certificate cannot be read. */
-  constructor(options: ClientOptions, { checksLiveness = false } = {}) {
+  constructor(options: ClientOptions, { checksLiveness = false, sharesWatchWindow = false } = {}) {
     const { transport, user = '', password = '', token, log } = options
     const endpoints = endpointsIn(options.endpoints ?? [])
     if (transport === undefined) {
       if (endpoints.length === 0) throw new Error('etcdclient: no available endpoints')
-      this.#network = networkTo(endpoints.map(parseEndpoint), options, checksLiveness)
+      this.#network = networkTo(endpoints.map(parseEndpoint), options, {
+        checksLiveness,
+        sharesWatchWindow,
+      })
     }
     // Every call listens to this signal.
     setMaxListeners(0, this.#closing.signal)
@@ -181,7 +185,7 @@ export class EtcdClient {
 function networkTo(
   endpoints: readonly Endpoint[],
   options: ClientOptions,
-  checksLiveness: boolean,
+  traits: Pick<ConnectionOptions, 'checksLiveness' | 'sharesWatchWindow'>,
 ): NetworkChannel {
   const given = options.tls === undefined ? undefined : tlsDialer(options.tls)
   const pingIntervalMs = options.keepAliveTimeMs ?? 0
@@ -195,7 +199,7 @@ function networkTo(
   return new NetworkChannel(endpoints, {
     connectionTo: (endpoint) => ({
       tls: tlsOf(endpoint),
-      checksLiveness,
+      ...traits,
       attemptTimeoutMs: options.dialTimeoutMs ?? ATTEMPT_TIMEOUT_MS,
       keepAliveTimeMs: pingIntervalMs <= 0 ? 0 : Math.max(pingIntervalMs, KEEP_ALIVE_MS_MIN),
       keepAliveWhenIdle: options.keepAliveWhenIdle === true,

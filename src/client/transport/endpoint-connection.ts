@@ -8,11 +8,14 @@ import { handshakeErrorText } from '../../platform/tls/handshake-error.js'
 import { DialError, dial } from './dial-endpoint.js'
 import type { Endpoint } from './endpoint.js'
 import { Liveness } from './liveness.js'
+import {
+  SESSION_WINDOW_BYTES,
+  SHARE_BYTES_MIN,
+  SharedWindow,
+  STREAM_WINDOW_BYTES,
+} from './receive-windows.js'
 import type { TlsDialer } from './tls.js'
 
-/** Flow-control windows of a stream and of the connection. */
-const STREAM_WINDOW_BYTES = 1 << 20
-const SESSION_WINDOW_BYTES = 16 << 20
 /** Bounds of the exponential backoff between connection attempts. */
 const BACKOFF_MS_MIN = 100
 const BACKOFF_MS_MAX = 10_000
@@ -40,6 +43,8 @@ export interface ConnectionOptions {
   readonly keepAliveTimeoutMs: number
   /** Whether to detect a server that stops responding. Default: false, as in Go. */
   readonly checksLiveness?: boolean
+  /** Whether watch streams use a `SharedWindow`, for a client that has many. Default: false. */
+  readonly sharesWatchWindow?: boolean
 }
 
 /**
@@ -60,6 +65,7 @@ export class Connection {
   /** All open sessions with their keepalive timers, including those that are draining. */
   readonly #sessions = new Map<ClientSession, NodeJS.Timeout | undefined>()
   #liveness: Liveness | undefined
+  #watchWindow: SharedWindow | undefined
   #readyAtMs = 0
   #wasHeld = false
   #pingIntervalMs: number
@@ -116,6 +122,11 @@ export class Connection {
     return this.#liveness
   }
 
+  /** The window that the watch streams of the latest session share, if they do. */
+  get watchWindow(): SharedWindow | undefined {
+    return this.#watchWindow
+  }
+
   /** Starts a stream with the header block of its request. */
   request(block: Uint8Array, consumer: ResponseConsumer): ClientStream {
     invariant(this.#session !== undefined, 'a stream starts on a ready connection')
@@ -159,6 +170,7 @@ export class Connection {
     }
     if (!session.isReady) throw new DialError('the server hung up')
     this.#session = session
+    if (this.#options.sharesWatchWindow === true) this.#watchWindow = new SharedWindow()
     this.#failure = undefined
     this.#state = 'ready'
     this.#readyAtMs = monotonicMs()
@@ -175,7 +187,9 @@ export class Connection {
     return new Promise((resolve, reject) => {
       const session = new ClientSession({
         socket,
-        streamWindowBytes: STREAM_WINDOW_BYTES,
+        // Each call raises a small initial window together with its request headers.
+        streamWindowBytes:
+          this.#options.sharesWatchWindow === true ? SHARE_BYTES_MIN : STREAM_WINDOW_BYTES,
         sessionWindowBytes: SESSION_WINDOW_BYTES,
         onReady: () => {
           release()

@@ -18,26 +18,39 @@ export function framed(message: Uint8Array, isCompressed = false): readonly Uint
   return [frame]
 }
 
+interface MessageHooks {
+  /** Called before a message is buffered. May throw. */
+  onLength(bytes: number): void
+  /** While true, the message's buffer grows with its data instead of taking its final size. */
+  isWaiting(): boolean
+}
+
 /**
  * Splits a response stream into messages. Each message is a copy, so that a value that the caller
  * keeps does not retain the socket's buffer.
  */
 export class MessageReader {
   readonly #bytesMax: number
-  readonly #onLength: ((bytes: number) => void) | undefined
+  readonly #hooks: MessageHooks | undefined
   readonly #prefix = new Uint8Array(PREFIX_BYTES)
   #prefixRead = 0
   #message = NO_BYTES
+  #messageLength = 0
   #messageRead = 0
 
-  constructor(bytesMax: number, onLength?: (bytes: number) => void) {
-    this.#onLength = onLength
+  constructor(bytesMax: number, hooks?: MessageHooks) {
+    this.#hooks = hooks
     this.#bytesMax = bytesMax
   }
 
   /** Whether a message is partially received. */
   get isInsideMessage(): boolean {
     return this.#prefixRead > 0
+  }
+
+  /** The bytes that the current message still lacks; 0 until its length is known. */
+  get missingBytes(): number {
+    return this.#messageLength - this.#messageRead
   }
 
   /** Returns the messages that this chunk completes. Throws a ClientError if one is too large. */
@@ -52,11 +65,12 @@ export class MessageReader {
         this.#prefix[this.#prefixRead++] = byte
         if (this.#prefixRead === PREFIX_BYTES) this.#begin()
       }
-      const part = chunk.subarray(at, at + this.#message.length - this.#messageRead)
+      const part = chunk.subarray(at, at + this.missingBytes)
       at += part.length
+      this.#makeSpace(this.#messageRead + part.length)
       this.#message.set(part, this.#messageRead)
       this.#messageRead += part.length
-      if (this.#messageRead < this.#message.length) return messages
+      if (this.missingBytes > 0) return messages
       messages.push(this.#message)
       this.#message = NO_BYTES
       this.#prefixRead = 0
@@ -76,9 +90,18 @@ export class MessageReader {
         status: STATUS.RESOURCE_EXHAUSTED,
         message: `grpc: received message larger than max (${length} vs. ${this.#bytesMax})`,
       })
-    this.#onLength?.(length)
-    // The pages of a large array take no memory until the data arrives.
-    this.#message = new Uint8Array(length)
+    this.#hooks?.onLength(length)
+    this.#messageLength = length
     this.#messageRead = 0
+  }
+
+  #makeSpace(bytes: number): void {
+    const received = this.#message
+    if (bytes <= received.length) return
+    const length = this.#messageLength
+    const isWaiting = this.#hooks?.isWaiting() === true
+    // The pages of a large array take no memory until the data arrives.
+    this.#message = new Uint8Array(isWaiting ? Math.min(2 * bytes, length) : length)
+    if (received.length > 0) this.#message.set(received)
   }
 }

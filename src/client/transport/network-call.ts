@@ -5,6 +5,7 @@ import type { GrpcStatus } from '../../ports/rpc.js'
 import { ClientError, type ClientFailure } from '../client-error.js'
 import { type Deadline, onDeadline } from '../deadline.js'
 import { framed, MessageReader } from './message-reader.js'
+import { type SharedWindow, type SharingStream, STREAM_WINDOW_BYTES } from './receive-windows.js'
 
 /** Unread bytes at which the stream applies backpressure to the server. */
 const UNREAD_BYTES_MAX = 1 << 20
@@ -61,9 +62,10 @@ interface Reader {
 }
 
 /** One gRPC call on an HTTP/2 stream. */
-export class NetworkCall implements ResponseConsumer {
+export class NetworkCall implements ResponseConsumer, SharingStream {
   readonly #stream: ClientStream
   readonly #messages: MessageReader
+  readonly #shared: SharedWindow | undefined
   readonly #unread: Uint8Array[] = []
   #unreadBytes = 0
   #isPaused = false
@@ -82,10 +84,33 @@ export class NetworkCall implements ResponseConsumer {
   /** Called before a message is buffered. May throw to cancel the call. */
   onMessageLength: ((bytes: number) => void) | undefined
 
-  /** `begin` starts the stream that delivers its response to this call. */
-  constructor(begin: (call: ResponseConsumer) => ClientStream, responseBytesMax: number) {
-    this.#messages = new MessageReader(responseBytesMax, (bytes) => this.onMessageLength?.(bytes))
+  /**
+   * `begin` starts the stream that delivers its response to this call. The reader of a call with a
+   * shared window must never stall, because other streams may wait for its message.
+   */
+  constructor(
+    begin: (call: ResponseConsumer) => ClientStream,
+    responseBytesMax: number,
+    shared?: SharedWindow,
+  ) {
+    this.#shared = shared
+    shared?.add(this)
+    this.#messages = new MessageReader(responseBytesMax, {
+      onLength: (bytes) => {
+        this.onMessageLength?.(bytes)
+        shared?.beginMessage(this, bytes)
+      },
+      isWaiting: () => shared?.isWaiting(this) === true,
+    })
     this.#stream = begin(this)
+  }
+
+  get windowBytes(): number {
+    return this.#shared?.windowOf(this, this.#messages.missingBytes) ?? STREAM_WINDOW_BYTES
+  }
+
+  onAdmitted(): void {
+    this.#stream.updateWindow()
   }
 
   /** Cancels the call at the deadline. */
@@ -145,6 +170,7 @@ export class NetworkCall implements ResponseConsumer {
       this.cancel(ClientError.from(error))
       return
     }
+    if (this.#messages.missingBytes === 0) this.#shared?.endMessage(this)
     for (const message of messages) {
       const reader = this.#reader
       if (reader === undefined) {
@@ -172,6 +198,7 @@ export class NetworkCall implements ResponseConsumer {
 
   #end(ending: ClientFailure): void {
     this.#ending = ending
+    this.#shared?.remove(this)
     this.#unbind?.()
     this.onEnd?.()
     this.onWritable()

@@ -37,6 +37,7 @@ const compress = (message: Uint8Array): Promise<Uint8Array> =>
     gzip(message, (error, result) => (error === null ? resolve(result) : reject(error)))
   })
 
+const WATCH_PATH = '/etcdserverpb.Watch/Watch'
 const USER_AGENT = 'etcd-client-node'
 /**
  * Maximum attempts of a call that certainly reached no server, or that was moved away from a server
@@ -183,7 +184,11 @@ export class NetworkChannel implements ClientChannel {
       },
     )
     const { responseBytesMax } = this.#options
-    const call = new NetworkCall((caller) => connection.request(block, caller), responseBytesMax)
+    const call = new NetworkCall(
+      (caller) => connection.request(block, caller),
+      responseBytesMax,
+      path === WATCH_PATH ? connection.watchWindow : undefined,
+    )
     call.endpoint = connection.endpoint.text
     if (onSilent !== undefined && connection.liveness !== undefined)
       call.onEnd = this.#connections.whileSilent(connection.liveness, onSilent)
@@ -216,10 +221,13 @@ async function* responsesOf<Response>(
 ): AsyncGenerator<Response, void, void> {
   try {
     const call = await opening
+    // A suspended generator retains its variables, so the encoded message must not be one of them.
+    const decode = (message: Uint8Array | undefined) =>
+      message && { response: called.response.decode(message) }
     for (;;) {
-      const message = await call.next()
-      if (message === undefined) return
-      yield called.response.decode(message)
+      const next = await call.next().then(decode)
+      if (next === undefined) return
+      yield next.response
     }
   } finally {
     cancel()

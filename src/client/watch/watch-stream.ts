@@ -179,6 +179,8 @@ export class WatchStream {
       for await (const response of this.#options.stream.responses) {
         if (this.#isEnded) return
         this.#receive(response)
+        // The suspended loop retains the response until the next one, which may never come.
+        Object.assign(response, { events: [] })
       }
     } catch (thrown) {
       error = ClientError.from(thrown)

@@ -128,7 +128,10 @@ test.for([
   true,
 ])('requests that waited for their stream get a frame each (finished: %s)', async (isFinished) => {
   const { streamOf, receive } = connection()
-  const client = new ClientStream({ abandon: () => undefined }, {} as ResponseConsumer)
+  const client = new ClientStream(
+    { abandon: () => undefined, grantStream: () => undefined },
+    {} as ResponseConsumer,
+  )
   for (const byte of [1, 2, 3]) client.send([Uint8Array.of(0, 0, 0, 0, 1, byte)])
   if (isFinished) client.finish()
   const stream = streamOf(1)

@@ -26,7 +26,7 @@ import { ClientStream, type ClientStreamHost, type ResponseConsumer } from './st
 export interface ClientSessionOptions {
   /** Connected, and not read from yet. */
   readonly socket: Socket
-  /** Receive windows of each stream and of the whole connection. */
+  /** Initial receive windows of each stream and of the whole connection. */
   readonly streamWindowBytes: number
   readonly sessionWindowBytes: number
   /** The server's first SETTINGS frame has arrived. */
@@ -163,9 +163,16 @@ export class ClientSession implements FrameSink, SenderOwner, StreamHost, Client
   }
 
   grantStream(stream: Http2Stream): void {
-    if (stream.isReadingPaused || stream.ungranted === 0 || !this.#streams.has(stream.id)) return
-    this.#sender.uint32Frame(FRAME.WINDOW_UPDATE, stream.id, stream.ungranted)
-    stream.ungranted = 0
+    const owner = this.#streams.get(stream.id)
+    if (stream.isReadingPaused || owner === undefined) return
+    const bytes = this.#windowOf(owner) - stream.receiveWindow
+    if (bytes <= 0) return
+    this.#sender.uint32Frame(FRAME.WINDOW_UPDATE, stream.id, bytes)
+    stream.receiveWindow += bytes
+  }
+
+  #windowOf(stream: ClientStream): number {
+    return stream.windowBytes ?? this.#options.streamWindowBytes
   }
 
   // A stream closes when its response ends, not when its request has been sent.
@@ -276,7 +283,7 @@ export class ClientSession implements FrameSink, SenderOwner, StreamHost, Client
     end: number,
   ): void {
     const { id, endsStream, length } = frame
-    const { sessionWindowBytes, streamWindowBytes } = this.#options
+    const { sessionWindowBytes } = this.#options
     this.#ungranted += length
     if (this.#ungranted * 2 >= sessionWindowBytes) {
       this.#sender.uint32Frame(FRAME.WINDOW_UPDATE, 0, this.#ungranted)
@@ -285,10 +292,10 @@ export class ClientSession implements FrameSink, SenderOwner, StreamHost, Client
     const stream = this.#streams.get(id)
     // The frame was in flight when the stream was reset.
     if (stream?.sent === undefined) return
-    stream.sent.ungranted += length
+    stream.sent.receiveWindow -= length
     if (end > start) stream.onData(bytes, start, end)
     if (endsStream) this.#onResponseEnd(stream, stream.sent)
-    else if (stream.sent.ungranted * 2 >= streamWindowBytes) this.grantStream(stream.sent)
+    else if (stream.sent.receiveWindow * 2 <= this.#windowOf(stream)) this.grantStream(stream.sent)
   }
 
   #onFields(id: number, fields: readonly string[], endsStream: boolean): void {

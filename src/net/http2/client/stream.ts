@@ -8,6 +8,11 @@ export type StreamEnding = 'complete' | 'lost' | 'unsent' | number
 
 /** Receives what the server sends on one stream. */
 export interface ResponseConsumer {
+  /**
+   * How much the server may send from now on. A window that was granted is not taken back.
+   * Default: the session's initial window.
+   */
+  readonly windowBytes?: number
   /** The response headers or trailers, as a flat list of names and values. */
   onFields(fields: readonly string[]): void
   /** A chunk of the body, valid only during this call. */
@@ -22,6 +27,8 @@ export interface ResponseConsumer {
 export interface ClientStreamHost {
   /** Resets and removes a stream whose response is no longer wanted. */
   abandon(stream: ClientStream, code: number): void
+  /** Raises the stream's receive window to the `windowBytes` of its consumer. */
+  grantStream(stream: Http2Stream): void
 }
 
 /**
@@ -51,9 +58,14 @@ export class ClientStream implements StreamConsumer {
     return !this.#isClosed && (this.#sent === undefined || this.#sent.queuedBytes > 0)
   }
 
+  get windowBytes(): number | undefined {
+    return this.#consumer.windowBytes
+  }
+
   /** The session has opened the stream. */
   begin(stream: Http2Stream): void {
     this.#sent = stream
+    this.updateWindow()
     const last = this.#isFinished ? (this.#buffered.pop() ?? []) : undefined
     for (const parts of this.#buffered) stream.sendParts(parts)
     if (last !== undefined) stream.sendLast(last)
@@ -80,6 +92,11 @@ export class ClientStream implements StreamConsumer {
     if (this.#isClosed) return
     this.#isClosed = true
     this.#host.abandon(this, code)
+  }
+
+  /** Call this when the consumer's `windowBytes` has grown, other than during `onData`. */
+  updateWindow(): void {
+    if (this.#sent !== undefined) this.#host.grantStream(this.#sent)
   }
 
   /** Stops sending WINDOW_UPDATE frames for this stream. */

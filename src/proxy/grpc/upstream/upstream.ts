@@ -85,7 +85,8 @@ export class Upstream {
 
   /** Throws if an endpoint is malformed. */
   constructor(options: ClientOptions) {
-    this.client = new EtcdClient(options)
+    // Each token has its own watch stream.
+    this.client = new EtcdClient(options, { sharesWatchWindow: true })
   }
 
   /** Whether a call of `unary` is in flight. */
