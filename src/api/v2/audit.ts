@@ -146,11 +146,12 @@ class AuditedReply implements Reply {
     baseHeaders: HeaderList,
     headers: IndexHeaders | HeaderList,
     listener: ChunkListener,
+    status = 200,
   ): ChunkWriter {
-    const writer = this.#reply.beginChunked(baseHeaders, headers, listener)
+    const writer = this.#reply.beginChunked(baseHeaders, headers, listener, status)
     let isLogged = false
     let isWaiting = false
-    this.#audited.end(200, '', 'etcdIndex' in headers ? headers.etcdIndex : 0, () => {
+    this.#audited.end(status, '', 'etcdIndex' in headers ? headers.etcdIndex : 0, () => {
       isLogged = true
       if (isWaiting) listener.onDrained()
     })

@@ -1,11 +1,14 @@
 /** Encodes and sends the responses of /v2/keys. */
 
 import { Quoter } from '../../base/format/go-json.js'
+import type { MemoryBudget } from '../../base/scheduling/memory-budget.js'
 import { encodeV2Error, type V2Error, v2HttpStatus } from '../../base/v2/errors.js'
 import { KEYS_NAMESPACE } from '../../base/v2/paths.js'
 import { encodeV2Event, isCreation, type V2Event } from '../../core/v2store/event.js'
 import type { IndexHeaders, Reply } from '../../net/http1/response/reply.js'
 import { type HeaderList, JSON_TYPE } from '../../net/http1/response/send.js'
+import { EventText, valueLengthOf } from './event-text.js'
+import { ListingResponse, WHOLE_VALUE_LENGTH_MAX } from './listing-response.js'
 import type { V2Source } from './source.js'
 
 /** Actions whose nodes `noValueOnSuccess` leaves out. */
@@ -22,21 +25,32 @@ export function sendV2Error(reply: Reply, headers: HeaderList, error: V2Error): 
   reply.send(v2HttpStatus(error), headers, more, `${encodeV2Error(shown)}\n`)
 }
 
-/** Sends a v2 event with its index headers. */
+/** Sends a v2 event with its index headers. Long values are sent while they are quoted. */
 export function sendV2Event(
   reply: Reply,
   headers: HeaderList,
   event: V2Event,
-  options: { readonly source: V2Source; readonly noValueOnSuccess: boolean },
+  options: Readonly<{ source: V2Source; budget: MemoryBudget; noValueOnSuccess: boolean }>,
 ): void {
-  const { source } = options
+  const { source, budget } = options
   const isBare = options.noValueOnSuccess && WRITES.has(event.action)
-  const quoter = new Quoter()
-  const body = isBare ? `{"action":"${event.action}"}\n` : eventLine(event, quoter)
-  reply.sendWithIndexes(isCreation(event) ? 201 : 200, headers, indexesOf(event, source), {
-    body,
-    isAscii: quoter.isAscii,
-  })
+  const status = isCreation(event) ? 201 : 200
+  const indexes = indexesOf(event, source)
+  const sendWhole = (): void => {
+    const quoter = new Quoter()
+    const body = isBare ? `{"action":"${event.action}"}\n` : eventLine(event, quoter)
+    reply.sendWithIndexes(status, headers, indexes, { body, isAscii: quoter.isAscii })
+  }
+  if (isBare || valueLengthOf(event) <= WHOLE_VALUE_LENGTH_MAX) {
+    sendWhole()
+    return
+  }
+  // The write has been applied, so its client must not get a rejection.
+  const onOutcome = (outcome: string): void => {
+    if (outcome === 'rejected') sendWhole()
+  }
+  const listing = new EventText(event)
+  new ListingResponse({ status, reply, headers, indexes, listing, budget, onOutcome }).start()
 }
 
 /** The index headers of a response that begins now. */

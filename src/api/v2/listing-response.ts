@@ -28,11 +28,18 @@ function schedule(): void {
   })
 }
 
+/** JSON that is produced in bounded steps. */
+export type SteppedJson = Pick<
+  V2Listing,
+  'walkBytes' | 'valueLength' | 'isEnd' | 'isAscii' | 'next' | 'preserve' | 'close'
+>
+
 interface ListingResponseOptions {
+  readonly status: number
   readonly reply: Reply
   readonly headers: HeaderList
   readonly indexes: IndexHeaders
-  readonly listing: V2Listing
+  readonly listing: SteppedJson
   readonly budget: MemoryBudget
   /** Called once, unless the client leaves first: the response begins, or the caller must fail. */
   readonly onOutcome: (outcome: 'accepted' | 'rejected') => void
@@ -82,13 +89,13 @@ export class ListingResponse {
 
   /** Runs one step of the listing. Returns false if that has ended the response. */
   #produce(): boolean {
-    const { headers, indexes, listing, onOutcome, reply } = this.#options
+    const { status, headers, indexes, listing, onOutcome, reply } = this.#options
     const body = `${listing.next(CHUNK_LENGTH) ?? ''}${listing.isEnd ? '\n' : ''}`
     const hasBegun = this.#writer !== undefined
     if (!hasBegun && listing.isEnd && body.length <= WHOLE_VALUE_LENGTH_MAX) {
       this.#finish()
       onOutcome('accepted')
-      reply.sendWithIndexes(200, headers, indexes, { body, isAscii: listing.isAscii })
+      reply.sendWithIndexes(status, headers, indexes, { body, isAscii: listing.isAscii })
     } else if (!hasBegun && reply.socket.destroyed) {
       this.#finish()
       reply.drop()
@@ -98,16 +105,16 @@ export class ListingResponse {
   }
 
   #begin(): ChunkWriter {
-    const { headers, indexes, onOutcome, reply } = this.#options
+    const { status, headers, indexes, onOutcome, reply } = this.#options
     onOutcome('accepted')
     const listener = { onClosed: () => this.#finish(), onDrained: this.#continue }
-    return reply.beginChunked(headers, indexes, listener)
+    return reply.beginChunked(headers, indexes, listener, status)
   }
 
-  /** The reservation grows only for a chunk with a long value, and never shrinks. */
+  /** The reservation grows only for a long value, and never shrinks. */
   #reserve(chunkLength: number): boolean {
     const { budget, listing } = this.#options
-    const chunkBytes = Math.max(chunkLength, 2 * CHUNK_LENGTH) + CHUNK_LENGTH
+    const chunkBytes = Math.max(chunkLength, listing.valueLength, 2 * CHUNK_LENGTH) + CHUNK_LENGTH
     const bytes = listing.walkBytes + chunkBytes - this.#sendingBytes
     if (bytes <= 0) return true
     // One response is always served, so that no directory is too large to be listed.

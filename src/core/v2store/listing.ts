@@ -6,6 +6,7 @@ import {
   encodeDirectoryEnd,
   encodeDirectoryStart,
   encodeLeaf,
+  nodeParts,
   type Style,
   type V2NodeView,
 } from './event.js'
@@ -48,6 +49,9 @@ export class V2Listing {
   readonly #open: OpenDirectory[] = []
   /** JSON that `next` has not returned yet. */
   #text = '{"action":"get","node":'
+  /** The rest of a file with a long value. */
+  #parts: Iterator<string, void> | undefined
+  #valueLength = 0
   #isEnd = false
   #hasStarted = false
   #view: FrozenView | undefined
@@ -61,6 +65,11 @@ export class V2Listing {
     const count = options.isRecursive ? top.nodeCount : (top.children?.size ?? 0)
     this.walkBytes = 2 * SLOT_BYTES * count
     this.#add(top, top.view(options.nowMs, options.path), true)
+  }
+
+  /** The length of the last long value, which the listing holds while it quotes it. */
+  get valueLength(): number {
+    return this.#valueLength
   }
 
   /** Whether nothing follows. */
@@ -82,7 +91,11 @@ export class V2Listing {
     this.#hasStarted = true
     for (let cost = 0; this.#text.length < lengthMin && !this.#isEnd; ) {
       const directory = this.#open.at(-1)
-      if (directory === undefined) {
+      if (this.#parts !== undefined) {
+        const part = this.#parts.next()
+        if (part.done === true) this.#parts = undefined
+        else this.#text += part.value
+      } else if (directory === undefined) {
         this.#text += '}'
         this.#isEnd = true
       } else if (directory.children === undefined) {
@@ -115,6 +128,7 @@ export class V2Listing {
   close(): void {
     this.#view?.close()
     this.#open.length = 0
+    this.#parts = undefined
   }
 
   #needs(node: TreeNode, part: NodePart): boolean {
@@ -136,6 +150,9 @@ export class V2Listing {
     if (isEntered && node.isDirectory) {
       const [children, sorting] = [undefined, undefined]
       this.#open.push({ node, view, children, sorting, next: 0, hasNodes: false })
+    } else if (view.value !== undefined && view.value.length > this.#options.valueLengthMax) {
+      this.#valueLength = view.value.length
+      this.#parts = nodeParts(view, this.#style)
     } else this.#text += encodeLeaf(view, this.#style)
   }
 

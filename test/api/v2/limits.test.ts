@@ -133,6 +133,30 @@ test('large responses reserve their memory until they are read or closed', async
   expect(budget.bytesOf('responses')).toBe(0)
 })
 
+test('a long value is quoted as it is read, so its escapes take no memory', async () => {
+  set('/a', '\udcff'.repeat(300_000))
+  const client = get('/a')
+  expect(budget.bytesOf('responses')).toBeLessThan(400_000)
+  await readAll(client)
+  expect(JSON.parse(client.text).node.value === '\ufffd'.repeat(300_000)).toBe(true)
+})
+
+test('a write of a long value responds in chunks, or whole if the budget is used up', async () => {
+  const url = await server.app.listen({ host: '127.0.0.1', port: 0 })
+  const put = async (letter: string) => {
+    const body = new URLSearchParams({ value: letter.repeat(300_000) })
+    const response = await fetch(`${url}/v2/keys/a`, { method: 'PUT', body })
+    const { node, prevNode } = (await response.json()) as Record<string, { value: string }>
+    const values = [node, prevNode].map((one) => one?.value.replace(/(.)\1{299999}/, '$1'))
+    return [response.status, response.headers.get('transfer-encoding'), ...values]
+  }
+  expect(await put('<')).toEqual([201, 'chunked', '<', undefined])
+  expect(await put('é')).toEqual([200, 'chunked', 'é', '<'])
+  expect(budget.bytesOf('responses')).toBe(0)
+  budget.reserve('responses', budget.bytesMax)
+  expect(await put('v')).toEqual([200, null, 'v', 'é'])
+})
+
 test('a stalled listing keeps its state, until that exceeds the budget', async () => {
   const fill = (letter: string): void => {
     for (let at = 0; at < 20; at++) set(`/dir/${at}`, letter.repeat(50_000))
