@@ -14,7 +14,7 @@ import type { ConnectionOptions } from './transport/endpoint-connection.js'
 import { NetworkChannel } from './transport/network-channel.js'
 import { type ClientTls, type TlsDialer, tlsDialer } from './transport/tls.js'
 import { Watch, type WatchHost, type WatchOptions } from './watch/watch.js'
-import { WatchGroup } from './watch/watch-group.js'
+import { WatchGroup, type WatchMethod } from './watch/watch-group.js'
 
 /** Timeout of one connection attempt, as in gRPC for Go. */
 const ATTEMPT_TIMEOUT_MS = 20_000
@@ -66,6 +66,11 @@ export interface ClientOptions {
   readonly log?: Log | undefined
 }
 
+type ConnectionTraits = Pick<ConnectionOptions, 'checksLiveness' | 'sharesWatchWindow'>
+
+/** Options that only this package's own clients set. */
+type ClientTraits = ConnectionTraits & { readonly watchMethod?: WatchMethod }
+
 /** The calls that leases, locks, elections and transactions are built on. */
 export type CoreClient = Pick<EtcdClient, 'call' | 'watch' | 'keepAlive'>
 
@@ -81,15 +86,12 @@ export class EtcdClient {
   #endpoints: readonly string[]
 
   /** Throws if an endpoint is invalid or a certificate cannot be read. */
-  constructor(options: ClientOptions, { checksLiveness = false, sharesWatchWindow = false } = {}) {
+  constructor(options: ClientOptions, { watchMethod, ...traits }: ClientTraits = {}) {
     const { transport, user = '', password = '', token, log } = options
     const endpoints = endpointsIn(options.endpoints ?? [])
     if (transport === undefined) {
       if (endpoints.length === 0) throw new Error('etcdclient: no available endpoints')
-      this.#network = networkTo(endpoints.map(parseEndpoint), options, {
-        checksLiveness,
-        sharesWatchWindow,
-      })
+      this.#network = networkTo(endpoints.map(parseEndpoint), options, traits)
     }
     // Every call listens to this signal.
     setMaxListeners(0, this.#closing.signal)
@@ -101,7 +103,7 @@ export class EtcdClient {
     invariant(channel !== undefined, 'a client has an in-memory or a network transport')
     this.#calls = new Calls({
       channel,
-      network: checksLiveness ? this.#network : undefined,
+      network: traits.checksLiveness === true ? this.#network : undefined,
       token,
       log,
       endpoints: () => this.#endpoints,
@@ -113,7 +115,9 @@ export class EtcdClient {
     this.#renewals = new SharedByMetadata(
       (metadata) => new Renewals(this.#calls, metadata, this.#network),
     )
-    this.#watches = new SharedByMetadata((metadata) => new WatchGroup(this.#calls, metadata))
+    this.#watches = new SharedByMetadata(
+      (metadata) => new WatchGroup(this.#calls, metadata, undefined, watchMethod),
+    )
   }
 
   get endpoints(): readonly string[] {
@@ -185,7 +189,7 @@ export class EtcdClient {
 function networkTo(
   endpoints: readonly Endpoint[],
   options: ClientOptions,
-  traits: Pick<ConnectionOptions, 'checksLiveness' | 'sharesWatchWindow'>,
+  traits: ConnectionTraits,
 ): NetworkChannel {
   const given = options.tls === undefined ? undefined : tlsDialer(options.tls)
   const pingIntervalMs = options.keepAliveTimeMs ?? 0

@@ -1,8 +1,10 @@
 import { errors } from '../../base/errors.js'
 import type { Revision } from '../../base/ids.js'
+import type { CalledMethod } from '../../net/grpc/client-channel.js'
 import { STATUS } from '../../net/grpc/status.js'
 import { monotonicMs, setTimeout } from '../../platform/timers.js'
-import type { WatchResponse } from '../../wire/rpc.js'
+import type { Encodable } from '../../wire/codec.js'
+import type { WatchRequest, WatchResponse } from '../../wire/rpc.js'
 import type { Calls } from '../calls.js'
 import { bareReason, ClientError } from '../client-error.js'
 import { METHODS } from '../methods.js'
@@ -19,6 +21,9 @@ const WATCHES_PER_STREAM_MAX = 10_000
 /** Timeout of the read that checks a revision. */
 const CHECK_TIMEOUT_MS = 5000
 
+/** The Watch method with a response decoder of the caller's choice. */
+export type WatchMethod = CalledMethod<Encodable<typeof WatchRequest>, WatchResponse>
+
 /**
  * Multiplexes the watches with equal metadata over one stream, because servers limit the streams
  * per connection. A broken stream is reopened for all of its watches.
@@ -27,6 +32,7 @@ export class WatchGroup {
   readonly #calls: Calls
   readonly #metadata: StreamMetadata
   readonly #watchesPerStreamMax: number
+  readonly #method: WatchMethod
   readonly #streams = new Set<WatchStream>()
   readonly #streamOf = new Map<Watcher, WatchStream>()
   /** Watchers that wait for the next stream. */
@@ -43,8 +49,10 @@ export class WatchGroup {
     calls: Calls,
     metadata: StreamMetadata,
     watchesPerStreamMax = WATCHES_PER_STREAM_MAX,
+    method: WatchMethod = METHODS.watch,
   ) {
     this.#calls = calls
+    this.#method = method
     this.#metadata = metadata
     this.#watchesPerStreamMax = watchesPerStreamMax
   }
@@ -112,7 +120,7 @@ export class WatchGroup {
 
   #open(): WatchStream {
     const stream: WatchStream = new WatchStream({
-      stream: this.#calls.stream(METHODS.watch, this.#metadata, (hasAlternative) =>
+      stream: this.#calls.stream(this.#method, this.#metadata, (hasAlternative) =>
         hasAlternative ? stream.end() : stream.interrupt(),
       ),
       maybeRetry: (watcher, response) => this.#maybeRetry(stream, watcher, response),

@@ -7,6 +7,7 @@ import type { CalledMethod } from '../../../net/grpc/client-channel.js'
 import type { CallContext, GrpcStatus } from '../../../ports/rpc.js'
 import type { ResponseReservation } from './large-responses.js'
 import { rawMessage } from './raw-message.js'
+import { WATCH_KEEPING_BYTES } from './received-events.js'
 
 /** Client metadata that is forwarded to members: auth token, leader requirement and API version. */
 const PASSED_METADATA = ['token', 'hasleader', 'client-api-version'] as const
@@ -86,7 +87,10 @@ export class Upstream {
   /** Throws if an endpoint is malformed. */
   constructor(options: ClientOptions) {
     // Each token has its own watch stream.
-    this.client = new EtcdClient(options, { sharesWatchWindow: true })
+    this.client = new EtcdClient(options, {
+      sharesWatchWindow: true,
+      watchMethod: WATCH_KEEPING_BYTES,
+    })
   }
 
   /** Whether a call of `unary` is in flight. */

@@ -1,6 +1,7 @@
 import type { Event } from '../../../wire/mvccpb.js'
 import * as rpc from '../../../wire/rpc.js'
 import { Writer } from '../../../wire/writer.js'
+import { receivedEncoding } from '../upstream/received-events.js'
 
 /** Encoded events, the offset at which each of their revisions starts, and the views from there. */
 type Encoding = Readonly<{
@@ -10,7 +11,7 @@ type Encoding = Readonly<{
   tails: Uint8Array[]
 }>
 
-/** The events of an upstream response, encoded once for all watches with equal options. */
+/** The events of an upstream response, encoded at most once for watches with equal options. */
 export class SharedEvents {
   readonly #events: readonly Event[]
   readonly #encodings = new Map<number, Encoding>()
@@ -38,19 +39,24 @@ export class SharedEvents {
   }
 
   #encode(omits: Readonly<Record<string, boolean>>, wantsPrevious: boolean): Encoding {
+    const isUnchanged = this.#events.every(
+      ({ type, prevKv }) => omits[type] !== true && (wantsPrevious || prevKv === undefined),
+    )
+    const received = isUnchanged ? receivedEncoding(this.#events) : undefined
     const writer = new Writer(256)
     const revisions: number[] = []
     const offsets: number[] = []
-    for (const event of this.#events) {
+    for (const [at, event] of this.#events.entries()) {
       if (omits[event.type] === true) continue
       const revision = event.kv?.modRevision ?? 0
       if (revision !== revisions.at(-1)) {
         revisions.push(revision)
-        offsets.push(writer.position)
+        offsets.push(received?.offsets[at] ?? writer.position)
       }
+      if (received !== undefined) continue
       const events = [wantsPrevious ? event : { ...event, prevKv: undefined }]
       rpc.WatchResponse.write({ events }, writer)
     }
-    return { bytes: writer.view(), revisions, offsets, tails: [] }
+    return { bytes: received?.bytes ?? writer.view(), revisions, offsets, tails: [] }
   }
 }
