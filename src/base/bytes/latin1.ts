@@ -19,6 +19,8 @@ function decodePortably(bytes: Uint8Array): string {
 }
 
 let decode: (bytes: Uint8Array) => string = decodePortably
+let decodeRange = (buffer: ArrayBufferLike, start: number, end: number): string =>
+  decode(new Uint8Array(buffer, start, end - start))
 let encodeInto: ((text: string, target: Uint8Array, at: number) => void) | undefined
 /** From this length on the native encoder is faster: 0.10 µs instead of 0.30 µs for 64 bytes. */
 const NATIVE_LENGTH_MIN = 24
@@ -26,6 +28,11 @@ const NATIVE_LENGTH_MIN = 24
 /** The bytes as a string of the same length, every byte one character. */
 export function latin1FromBytes(bytes: Uint8Array): string {
   return decode(bytes)
+}
+
+/** Like `latin1FromBytes`, and faster for a long-lived buffer that is decoded in many parts. */
+export function latin1FromRange(buffer: ArrayBufferLike, start: number, end: number): string {
+  return decodeRange(buffer, start, end)
 }
 
 /** The inverse of `latin1FromBytes`; characters beyond 255 lose their high bits. */
@@ -48,6 +55,11 @@ export function writeLatin1(text: string, target: Uint8Array, start: number): vo
  */
 export function useLatin1Decoder(native: (bytes: Uint8Array) => string): void {
   decode = native
+}
+
+/** Installs a native decoder for `latin1FromRange`. */
+export function useLatin1RangeDecoder(native: typeof decodeRange): void {
+  decodeRange = native
 }
 
 /** Installs a native encoder, which writes all of `text` into `target` at `at`. */

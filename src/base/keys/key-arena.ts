@@ -1,4 +1,3 @@
-import { latin1FromBytes } from '../bytes/latin1.js'
 import { WordColumn } from '../collections/columns.js'
 import { threshold } from '../fault-injection/buggify.js'
 import { invariant } from '../invariant.js'
@@ -7,6 +6,7 @@ import {
   compareRecords,
   keyBytes,
   keyLength,
+  keyString,
   recordBytes,
   WORD_BYTES,
   writeRecord,
@@ -55,10 +55,11 @@ export class KeyArena {
   #open = NO_PAGE
   /** The page of the last deleted key. */
   #shrinking = NO_PAGE
+  #allocatedBytes = 0
 
-  /** Size of all pages. Cost: O(pages). */
+  /** Size of all pages. */
   get allocatedBytes(): number {
-    return this.#pages.reduce((sum, page) => sum + (page === NO_PAGE ? 0 : page.view.byteLength), 0)
+    return this.#allocatedBytes
   }
 
   /** The view that contains the slot's key record, until the arena changes. */
@@ -73,7 +74,7 @@ export class KeyArena {
 
   /** The key as a new latin1 string; empty if the slot has no key. */
   keyOf(slot: number): string {
-    return latin1FromBytes(keyBytes(this.viewOf(slot), this.offsetOf(slot)))
+    return keyString(this.viewOf(slot), this.offsetOf(slot))
   }
 
   lengthOf(slot: number): number {
@@ -171,6 +172,7 @@ export class KeyArena {
     const number = this.#freePageNumbers.pop() ?? this.#pages.length
     const page = { number, view: new DataView(new ArrayBuffer(bytes)), usedBytes: 0, liveBytes: 0 }
     this.#pages[number] = page
+    this.#allocatedBytes += bytes
     return page
   }
 
@@ -182,6 +184,7 @@ export class KeyArena {
       if (this.#pageOf(slot) === page && this.offsetOf(slot) === at) this.#move(slot, view, at)
     }
     this.#pages[page.number] = NO_PAGE
+    this.#allocatedBytes -= view.byteLength
     this.#freePageNumbers.push(page.number)
   }
 

@@ -1,6 +1,5 @@
-import { latin1FromBytes } from '../bytes/latin1.js'
 import type { Sequence } from '../collections/sequence.js'
-import { compareRecords, KeyProbe, keyBytes } from './key-record.js'
+import { compareRecords, KeyProbe, keyBytes, keyString } from './key-record.js'
 
 const probe = new KeyProbe()
 
@@ -23,7 +22,8 @@ export class KeyList implements Sequence<string> {
 
   /** The key at a position from 0 on, as a new string; undefined after the last key. */
   keyAt(at: number): string | undefined {
-    return at < this.length ? latin1FromBytes(this.bytesAt(at)) : undefined
+    const view = this.#views[at]
+    return view === undefined ? undefined : keyString(view, this.#offsets[at] as number)
   }
 
   /** A view of the key at a position, which must exist. The caller must not change it. */
@@ -46,6 +46,6 @@ export class KeyList implements Sequence<string> {
   }
 
   *[Symbol.iterator](): Generator<string, void> {
-    for (let at = 0; at < this.length; at++) yield latin1FromBytes(this.bytesAt(at))
+    for (let at = 0; at < this.length; at++) yield this.keyAt(at) as string
   }
 }

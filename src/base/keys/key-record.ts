@@ -2,6 +2,7 @@
  * A key record is a key outside the JavaScript heap: its length in one 32-bit word, then its bytes,
  * padded with zeros to whole words. A record is addressed by a view and the offset of its length.
  */
+import { latin1FromRange } from '../bytes/latin1.js'
 
 export const WORD_BYTES = 4
 
@@ -13,6 +14,10 @@ export const keyLength = (view: DataView, at: number): number => view.getInt32(a
 /** A view of the key's bytes. */
 export const keyBytes = (view: DataView, at: number): Uint8Array =>
   new Uint8Array(view.buffer, at + WORD_BYTES, keyLength(view, at))
+
+/** The key as a new latin1 string. */
+export const keyString = (view: DataView, at: number): string =>
+  latin1FromRange(view.buffer, at + WORD_BYTES, at + WORD_BYTES + keyLength(view, at))
 
 /** Compares two keys in unsigned bytewise order. The result is negative if the first is lower. */
 export function compareRecords(

@@ -5,6 +5,7 @@ import { afterAll, describe, expect, test } from 'vitest'
 import {
   bytesFromLatin1,
   latin1FromBytes,
+  latin1FromRange,
   useLatin1Decoder,
   useLatin1Encoder,
 } from '../../../src/base/bytes/latin1.js'
@@ -35,6 +36,13 @@ describe('latin1 strings', () => {
   test('are decoded by the installed native decoder', () => {
     useLatin1Decoder(() => 'native')
     expect(latin1FromBytes(new Uint8Array(3))).toBe('native')
+  })
+
+  test('are decoded from parts of a buffer', () => {
+    installNativeLatin1()
+    const { buffer } = Uint8Array.of(0, 0x80, 0xff, 97)
+    const parts = [0, 1, 2].map((start) => latin1FromRange(buffer, start, start * 2))
+    expect(parts).toEqual(['', '\x80', '\xffa'])
   })
 
   test('are written by the native encoder when they are long', () => {
