@@ -65,8 +65,8 @@ export async function freePort() {
 
 export const sleep = (ms) => new Promise((done) => setTimeout(done, ms))
 
-/** Generous, because a start can take ten times as long on a busy machine. */
-const HEALTHY_MS_MAX = 60_000
+/** Generous, because a start with ten million keys can take minutes on a busy machine. */
+const HEALTHY_MS_MAX = 600_000
 
 /** Resolves when `/health` succeeds, and rejects if the process exits first. */
 export async function untilHealthy({ httpPort, child }) {

@@ -230,12 +230,15 @@ export const idle = (kind) =>
 export const emptyStart = (kind) => withCluster(kind, 1, ({ readyMs }) => ({ startMs: readyMs }))
 
 export async function large(kind) {
-  const cluster = await startCluster(kind, 1)
+  // Ten million keys exceed the default quota.
+  const flags = [`--quota-backend-bytes=${2 ** 34}`]
+  const cluster = await startCluster(kind, 1, { flags })
   await fill({ port: cluster.port, keys: manyKeys })
   await sleep(2000)
   const megabytes = residentBytes(pidsOf(cluster)[0]) / 1e6
   await cluster.stop({ remove: false })
-  const again = await startCluster(kind, 1, { keepData: true, data: cluster.members[0].directory })
+  const data = cluster.members[0].directory
+  const again = await startCluster(kind, 1, { flags, keepData: true, data })
   const startMs = again.readyMs
   await again.stop()
   return { megabytes, startMs }
