@@ -24,9 +24,21 @@ export function oldGenerationBytesMax(
   return Math.floor(heapBytesMax - (youngBytes || heapBytesMax * YOUNG_SHARE_MAX))
 }
 
-/** The size of the objects in the old generation, including garbage, bytes. */
+const charges = new Set<() => number>()
+
+/**
+ * Counts long-lived memory outside the heap as a part of this thread's old generation, so that the
+ * heap limit bounds it. Returns a function that ends the charge.
+ */
+export function chargeToOldGeneration(bytesNow: () => number): () => void {
+  charges.add(bytesNow)
+  return () => void charges.delete(bytesNow)
+}
+
+/** The size of the objects in the old generation, including garbage, and of its charges, bytes. */
 export function oldGenerationBytes(): number {
   let bytes = 0
+  for (const bytesNow of charges) bytes += bytesNow()
   for (const { space_name: name, space_used_size: usedBytes } of getHeapSpaceStatistics())
     if (!name.startsWith('new_')) bytes += usedBytes
   return bytes

@@ -125,6 +125,11 @@ export class MvccStore implements RestoreTarget {
     return this.#state.index.liveCount
   }
 
+  /** Memory that the names of the indexed keys take outside the JavaScript heap, bytes. */
+  get keyMemoryBytes(): number {
+    return this.#state.index.keys.allocatedBytes
+  }
+
   /** Number of chunked reads in progress. */
   get openReadCount(): number {
     return this.#state.pinCount

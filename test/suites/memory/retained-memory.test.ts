@@ -123,7 +123,7 @@ describeWith(['daemon'], 'a member without a memory limit', () => {
 
   test('rejects writes while its heap is full', { timeout: 180_000 }, async () => {
     const member = await start({ NODE_OPTIONS: '--max-old-space-size=48' })
-    // The key index holds the keys on the heap.
+    // The keys of the index count against the heap limit.
     const put = (at: number) => client.put(`key/${at}/`.padEnd(100_000, 'k'), '')
     const fill = async (): Promise<void> => {
       for (let at = 0; at < 1000; at++) await put(at)
