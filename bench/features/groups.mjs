@@ -8,8 +8,8 @@ import { proxyRows, v2ProxyRows } from './groups/proxy.mjs'
 import { storeRows } from './groups/store.mjs'
 
 /** Runs a script of the load generator on a new member. */
-async function loadMember(trial, script, options) {
-  await trial.load(script, await trial.startMember(options))
+async function loadMember(trial, script, { clear = 'clear', ...options } = {}) {
+  await trial.loadRepeatedly(script, await trial.startMember(options), { clear })
   await trial.stopAll()
 }
 
@@ -24,7 +24,7 @@ const httpRows = (trial) =>
   loadMember(trial, 'http', { stderr: trial.isEtcd ? 'ignore' : 'inherit' })
 
 async function v2Rows(trial) {
-  await loadMember(trial, 'v2', { flags: ['--enable-v2'] })
+  await loadMember(trial, 'v2', { flags: ['--enable-v2'], clear: 'v2-clear' })
   await v2ProxyRows(trial)
 }
 

@@ -6,7 +6,7 @@ import { fail } from '../lib/comparison.mjs'
 /**
  * @typedef {object} GroupResult
  * @property {string} group
- * @property {{size: number, seed: number, rounds: number, only: string, node: string}} settings
+ * @property {{size: number, seed: number, passes: number, rounds: number, only: string, node: string}} settings
  * @property {{title: string, rounds: import('./trial.mjs').Rows[]}[]} servers the first is etcd
  */
 

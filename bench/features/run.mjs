@@ -29,6 +29,11 @@ const options = parseCommandLine({
     ...COMPARISON_OPTIONS,
     size: { type: 'number', default: 1, describe: 'factor for the input of each row' },
     seed: { type: 'number', default: 1, describe: 'draws keys, value sizes and value contents' },
+    passes: {
+      type: 'number',
+      default: 2,
+      describe: 'runs of the rows on one server process; the last counts as warm',
+    },
     save: { type: 'string', describe: 'write the result of each group to this directory' },
     report: { type: 'string', describe: 'run nothing, and print the results in this directory' },
   },
@@ -36,16 +41,19 @@ const options = parseCommandLine({
 
 /** Measures the selected groups, and returns the result of each that had no failed trial. */
 async function measureGroups() {
-  const { size, seed, rounds, only = '' } = options
+  const { size, seed, passes, rounds, only = '' } = options
   if (size < SIZE_MIN) fail(`--size must be at least ${SIZE_MIN}`)
   if (!Number.isSafeInteger(seed) || seed < 0) fail('--seed must be a whole number, 0 or more')
+  if (!Number.isSafeInteger(passes) || passes < 1)
+    fail('--passes must be a whole number, 1 or more')
   const generator = buildGoProgram('features/load')
   const selection = new RegExp(only, 'i')
-  const settings = { size, seed, rounds, only, node: process.versions.node }
+  const settings = { size, seed, passes, rounds, only, node: process.versions.node }
   const workloads = options.groups.map((title) => ({
     title,
     servers: serversOf(options, GROUPS[title].peer),
-    measure: (kind) => new Trial(kind, { generator, size, seed, selection }).run(GROUPS[title].run),
+    measure: (kind) =>
+      new Trial(kind, { generator, size, seed, passes, selection }).run(GROUPS[title].run),
   }))
   const measured = []
   for await (const { title, servers, results } of measureAll(workloads, { rounds })) {

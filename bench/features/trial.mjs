@@ -8,10 +8,11 @@ import { scratchFile } from '../lib/scratch.mjs'
 import { OURS, startCluster } from '../lib/servers.mjs'
 import { isRunning, measureUsage } from './usage.mjs'
 
-/** @typedef {Record<string, {wallMs: number, cpuMs: number, rssMB: number}>} Rows by title */
+/** @typedef {{wallMs: number, cpuMs: number, rssMB: number}} Usage */
+/** @typedef {Record<string, Usage & {warm?: Usage}>} Rows by title; `warm` is from the last pass */
 
 const QUOTA_BYTES = 8 * 2 ** 30
-/** After this time, a trial of size 1 counts as hanging. */
+/** After this time, a trial with one pass of size 1 counts as hanging. */
 const TRIAL_MS_MAX = 20 * 60_000
 const STDERR_CHARACTERS_MAX = 2000
 
@@ -36,7 +37,7 @@ export class Trial {
 
   /**
    * @param kind the server under test
-   * @param {{generator: string, size: number, seed: number, selection: RegExp}} settings
+   * @param {{generator: string, size: number, seed: number, passes: number, selection: RegExp}} settings
    */
   constructor(kind, settings) {
     this.kind = kind
@@ -46,7 +47,7 @@ export class Trial {
 
   /** Runs a group, stops everything that it has started, and returns the selected rows. */
   async run(group) {
-    const limitMs = TRIAL_MS_MAX * Math.max(1, this.#settings.size)
+    const limitMs = TRIAL_MS_MAX * Math.max(1, this.#settings.size) * this.#settings.passes
     let timer
     this.#timeout = new Promise((_, reject) => {
       timer = setTimeout(() => reject(new Error(`not finished after ${limitMs / 1000} s`)), limitMs)
@@ -101,9 +102,14 @@ export class Trial {
       }
     }
     const listChildren = () => this.#measured.map(({ child }) => child)
-    if (this.isSelected(title)) this.#rows[title] = await measureUsage(listChildren, run)
+    if (this.isSelected(title)) this.#record(title, await measureUsage(listChildren, run))
     else await run()
     return result
+  }
+
+  #record(title, usage) {
+    const first = this.#rows[title]
+    this.#rows[title] = first === undefined ? usage : { ...first, warm: usage }
   }
 
   async #start(kind, count, options) {
@@ -157,6 +163,14 @@ export class Trial {
     const [code] = await once(child, 'close')
     if (code !== 0) throw failure()
     return Buffer.concat(chunks)
+  }
+
+  /** Runs a script once for each pass. In between, the script `clear` removes its data. */
+  async loadRepeatedly(script, member, { clear, ...flags } = {}) {
+    for (let pass = 0; pass < this.#settings.passes; pass++) {
+      if (pass > 0 && clear !== undefined) await this.load(clear, member)
+      await this.load(script, member, flags)
+    }
   }
 
   /** Runs a script of the load generator, and measures its rows. load/main.go has the protocol. */

@@ -9,7 +9,7 @@ export async function clusterRows(trial) {
   const port = await leaderPort(cluster)
   const leader = cluster.members.find((member) => member.port === port)
   const follower = cluster.members.find((member) => member !== leader)
-  await trial.load('follower', follower, { direct: urlOf(leader) })
+  await trial.loadRepeatedly('follower', follower, { direct: urlOf(leader), clear: 'clear' })
 
   const title = 'restart and catch up on 4k puts of 16 KB'
   if (!trial.isSelected(title)) return

@@ -17,7 +17,7 @@ async function loadProxy(trial, upstream, { script, path, argumentsFor }) {
     expectEqual(`status of ${path}`, response.status, 200)
   })
   if (!isRunning(child)) throw failure()
-  await trial.load(script, proxy, { direct: urlOf(upstream) })
+  await trial.loadRepeatedly(script, proxy, { direct: urlOf(upstream) })
   await kill(child)
 }
 

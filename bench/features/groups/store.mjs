@@ -24,11 +24,20 @@ async function addMemberRow(trial, first, expectData) {
   await kill(added.child)
 }
 
+/** Uses its own member, so that the other rows do not depend on the number of passes. */
+async function fillRow(trial, data) {
+  if (!trial.isSelected('fill')) return
+  const member = await trial.startMember({ flags: SHORT_LOG_FLAGS })
+  await trial.loadRepeatedly('store', member, { ...data, clear: 'clear' })
+  await trial.stopAll()
+}
+
 /** `data` has the number of keys at size 1, and the mean size of their values. */
 export async function storeRows(trial, data) {
   const keys = trial.scaled(data.keys)
+  await fillRow(trial, data)
   const first = await trial.startMember({ flags: SHORT_LOG_FLAGS })
-  await trial.load('store', first, data)
+  await trial.load('fill', first, data)
   await trial.load('puts', first, { keys: ENTRIES, bytes: 1, size: 1 })
   const { key, value } = await firstBelow(first, 'k/')
   async function expectData(member) {

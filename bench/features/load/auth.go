@@ -9,6 +9,10 @@ const (
 
 func passwordOf(user string) string { return valueOf(user, 16) }
 
+func connectAs(user string) client {
+	return connectWith(*endpoint, v3.Config{Username: user, Password: passwordOf(user)})
+}
+
 func (c client) permit(role, key, end string) {
 	must(c.RoleGrantPermission(ctx, role, key, end, v3.PermissionType(v3.PermReadWrite)))
 }
@@ -28,9 +32,6 @@ func enableAuth() (root, app client) {
 	c.permit(appUser, listPrefix, v3.GetPrefixRangeEnd(listPrefix))
 	c.fill(listPrefix, authKeys, smallBytes)
 	must(c.AuthEnable(ctx))
-	connectAs := func(user string) client {
-		return connectWith(*endpoint, v3.Config{Username: user, Password: passwordOf(user)})
-	}
 	return connectAs("root"), connectAs(appUser)
 }
 

@@ -38,9 +38,10 @@ func gatewayCall(path, fields string) httpRequest {
 
 func httpRows() {
 	c, keys := connect(*endpoint), scaled(100_000)
+	empty := c.revision()
 	c.fill(listPrefix, keys, smallBytes)
 	gatewayRows(c, keys)
-	gatewayWatchRows(c, keys)
+	gatewayWatchRows(c, keys, empty)
 	monitoringRows(c)
 }
 
@@ -88,8 +89,8 @@ func openWebSocket(watch httpRequest) *websocket.Conn {
 	return socket
 }
 
-func gatewayWatchRows(c client, keys int) {
-	replay := gatewayCall("watch", `"create_request":{`+prefixFields(listPrefix)+`,"start_revision":1}`)
+func gatewayWatchRows(c client, keys int, empty int64) {
+	replay := gatewayCall("watch", fmt.Sprintf(`"create_request":{%s,"start_revision":%d}`, prefixFields(listPrefix), empty+1))
 	row("watch replays 100k", func() { awaitLines(replay.open(), `"kv"`, keys) })
 
 	live, puts := gatewayCall("watch", `"create_request":{`+prefixFields("live/")+`}`), scaled(2000)

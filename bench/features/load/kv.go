@@ -18,10 +18,11 @@ const operationsPerTxn = 128
 
 func kvRows() {
 	c, keys := connect(*endpoint), scaled(100_000)
+	empty := c.revision()
 	step("800 txns of 125 puts", func() { c.fill(listPrefix, keys, smallBytes) })
 	filled := c.revision()
 	txnRows(c, keys)
-	listRows(c, keys, filled)
+	listRows(c, keys, empty, filled)
 	historyRows(c, keys, filled)
 	largeValueRows(c)
 	gzipRows(keys)
@@ -72,7 +73,7 @@ func txnRows(c client, keys int) {
 	row("5 comparisons of 100k values", compareAll(v3.Compare(v3.Value(listPrefix), "!=", "x")))
 }
 
-func listRows(c client, keys int, filled int64) {
+func listRows(c client, keys int, empty, filled int64) {
 	lastKey := keyAt(listPrefix, keys-1)
 	sorted := func(count int, target v3.SortTarget, order v3.SortOrder) func() {
 		compare := func(a, b *mvccpb.KeyValue) int {
@@ -108,7 +109,7 @@ func listRows(c client, keys int, filled int64) {
 		expect("last key", string(c.listValues(1, v3.WithLastKey()...)[0].Key), lastKey)
 	}))
 	row("5 times the first created key", repeated(5, func() {
-		expect("create revision", c.listValues(1, v3.WithFirstCreate()...)[0].CreateRevision, 2)
+		expect("create revision", c.listValues(1, v3.WithFirstCreate()...)[0].CreateRevision, empty+1)
 	}))
 	row("5 times the top 10 by value", sorted(10, v3.SortByValue, v3.SortDescend))
 	row("5 lists filtered to none", repeated(5, func() { c.list(0, v3.WithMinModRev(filled+1)) }))

@@ -51,6 +51,8 @@ var scripts = map[string]func(){
 	"grpc-proxy":   grpcProxyRows,
 	"tcp-gateway":  tcpGatewayRows,
 	"store":        storeRows,
+	"clear":        clearMember,
+	"v2-clear":     clearV2Store,
 	"fill":         prepareKeys,
 	"puts":         prepareEntries,
 	"etcdctl-data": prepareEtcdctl,
