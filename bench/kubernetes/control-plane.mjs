@@ -12,6 +12,9 @@ import { freePort, sleep, startCluster } from '../lib/servers.mjs'
 /** Generous, because the API server needs a minute to start on a busy machine. */
 const READY_MS_MAX = 300_000
 
+/** The benchmark uses these methods only on collections. */
+const LIST_METHODS = ['GET', 'DELETE']
+
 /** Asks for responses without the objects' contents, which only cost the API server and this process time. */
 const metadataOnly = (kind) => `application/json;as=${kind};g=meta.k8s.io;v=v1,application/json`
 
@@ -53,7 +56,9 @@ function writeKubeconfig(path, { ca, cert, key }, port) {
 /** Returns a function that calls the Kubernetes API, and rejects unless the call succeeds. */
 function apiClient(agent, port) {
   return async (method, path, body) => {
-    const kind = method === 'GET' ? 'PartialObjectMetadataList' : 'PartialObjectMetadata'
+    const kind = LIST_METHODS.includes(method)
+      ? 'PartialObjectMetadataList'
+      : 'PartialObjectMetadata'
     const headers = { accept: metadataOnly(kind), 'content-type': 'application/json' }
     const call = request({ agent, host: '127.0.0.1', port, method, path, headers })
     const [response] = await once(call.end(body && JSON.stringify(body)), 'response')

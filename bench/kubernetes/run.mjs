@@ -7,7 +7,7 @@ import { anonymousBytes, cpuSeconds, OURS, PEER, sleep } from '../lib/servers.mj
 import { withControlPlane } from './control-plane.mjs'
 import { measureRollingRestarts } from './rolling-restarts.mjs'
 import { prepareSteadyLoad } from './steady-load.mjs'
-import { WORKLOADS } from './workloads.mjs'
+import { clear, WORKLOADS } from './workloads.mjs'
 
 const STEADY_LOAD = 'Steady load'
 const ROLLING_RESTARTS = 'Rolling restarts'
@@ -27,6 +27,11 @@ const options = parseCommandLine({
       type: 'string',
       default: '',
       describe: 'run only the workloads whose name matches this regular expression',
+    },
+    passes: {
+      type: 'number',
+      default: 3,
+      describe: 'runs of the bursts on the same members; the last counts as warm',
     },
     minutes: { type: 'number', default: 5, describe: `duration of the workload "${STEADY_LOAD}"` },
     program: { type: 'string', default: OURS.command[0], describe: 'the program to measure' },
@@ -51,15 +56,24 @@ async function settle(pids) {
   }
 }
 
-async function measureBursts({ api, pids }) {
+async function measureBurst({ api, pids }, { run, isIdle, delayMs = 0 }) {
+  await sleep(delayMs)
+  const before = cpuSecondsOf(pids)
+  await run(api)
+  // Deferred work, such as flushes and compactions, counts towards the workload that caused it.
+  if (!isIdle) await settle(pids)
+  return cpuSecondsOf(pids) - before
+}
+
+/** Reports the first pass and the last. Only the first includes the idle periods. */
+async function measureBursts(plane) {
   const result = {}
-  for (const { name, run, isIdle, delayMs = 0 } of bursts) {
-    await sleep(delayMs)
-    const before = cpuSecondsOf(pids)
-    await run(api)
-    // Deferred work, such as flushes and compactions, counts towards the workload that caused it.
-    if (!isIdle) await settle(pids)
-    result[`${name} (CPU s)`] = cpuSecondsOf(pids) - before
+  for (const burst of bursts) result[`${burst.name} (CPU s)`] = await measureBurst(plane, burst)
+  for (let pass = 1; pass < options.passes; pass++) {
+    await clear(plane.api)
+    await settle(plane.pids)
+    for (const burst of bursts.filter(({ isIdle }) => !isIdle))
+      result[`${burst.name}, warm (CPU s)`] = await measureBurst(plane, burst)
   }
   return result
 }
@@ -125,6 +139,8 @@ async function compareRollingRestarts() {
 process.on('exit', () => removeScratchOf(process.pid))
 if (!Number.isInteger(options.minutes) || options.minutes < 2)
   fail('--minutes must be a whole number of at least 2')
+if (!Number.isInteger(options.passes) || options.passes < 1)
+  fail('--passes must be a whole number of at least 1')
 if (bursts.length === 0 && !isSelected(STEADY_LOAD) && !isSelected(ROLLING_RESTARTS)) {
   const names = [...WORKLOADS.map(({ name }) => name), STEADY_LOAD, ROLLING_RESTARTS]
   fail(`no workload matches --only '${options.only}'. The workloads are:\n${names.join('\n')}`)

@@ -49,6 +49,11 @@ async function lists(api) {
   await repeat(200, () => api('GET', `${NAMESPACE}/configmaps`))
 }
 
+/** Deletes what the bursts have created, so that they can run again. */
+export async function clear(api) {
+  for (const resource of ['events', 'secrets']) await api('DELETE', `${NAMESPACE}/${resource}`)
+}
+
 export const WORKLOADS = [
   {
     name: 'Create events',
