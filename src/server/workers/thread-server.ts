@@ -21,7 +21,7 @@ import { TlsIdentity } from '../../platform/tls/tls.js'
 import type { Log } from '../../ports/log.js'
 import { ELEMENTS_UNLIMITED } from '../../wire/reader.js'
 import { CallRelay, WAITING_BYTES_MAX } from './call-relay.js'
-import { verifiedNames } from './client-certificate-names.js'
+import { verifiedCertificate, verifiedNames } from './client-certificate-names.js'
 import type { FrameHeader } from './frame-header.js'
 import { PROTOCOL, TO_MAIN, TO_WORKER } from './frame-kinds.js'
 import type { FrameLink } from './frame-link.js'
@@ -64,6 +64,7 @@ export class ThreadServer {
     const { counts, drainMemory, slowMs, receiveBytesMax, http2Limits } = settings
     this.#grpc = new GrpcServer({
       methods: this.#relay.methods,
+      certificateOf: verifiedCertificate,
       observer: new SharedCallMetrics(counts, ({ kind, path }, tookMs, { remoteAddress }) => {
         if (kind !== 'unary' || tookMs <= slowMs) return
         const address = Buffer.from(remoteAddress)

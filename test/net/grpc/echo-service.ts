@@ -1,6 +1,6 @@
 /** A service of all four kinds of calls, and a server and grpc-js client for it. */
 import { type AddressInfo, createServer, type Server, type Socket } from 'node:net'
-import { createServer as createTlsServer, type TlsOptions } from 'node:tls'
+import { createServer as createTlsServer, TLSSocket, type TlsOptions } from 'node:tls'
 import {
   type ChannelCredentials,
   type Client,
@@ -10,6 +10,7 @@ import {
   type ServiceDefinition,
 } from '@grpc/grpc-js'
 import { GrpcServer, type GrpcServerOptions } from '../../../src/net/grpc/server.js'
+import { parseCertificate } from '../../../src/platform/tls/certificate.js'
 import type { RpcMethod, StreamCall, UnaryCall } from '../../../src/ports/rpc.js'
 import { bytes, type Codec, counter, define, string } from '../../../src/wire/codec.js'
 
@@ -169,6 +170,10 @@ export async function startEchoServer(
   const errors: unknown[] = []
   const grpc = new GrpcServer({
     methods: echoMethods(state),
+    certificateOf: (socket) => {
+      if (!(socket instanceof TLSSocket) || !socket.authorized) return undefined
+      return { commonName: parseCertificate(socket.getPeerCertificate().raw).commonName }
+    },
     onError: (error) => errors.push(error),
     ...options,
   })
