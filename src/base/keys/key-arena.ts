@@ -86,6 +86,16 @@ export class KeyArena {
     return compareRecords(this.viewOf(slot), this.offsetOf(slot), probe, 0)
   }
 
+  /** Compares the keys of two slots; see `compareRecords`. */
+  compareSlots(one: number, other: number): number {
+    return compareRecords(
+      this.viewOf(one),
+      this.offsetOf(one),
+      this.viewOf(other),
+      this.offsetOf(other),
+    )
+  }
+
   /**
    * Copies the key to `start` of `target`, and returns its end. It may overwrite three more bytes.
    */

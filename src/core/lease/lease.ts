@@ -1,6 +1,7 @@
 import { NOT_IN_HEAP } from '../../base/collections/indexed-heap.js'
 import type { LeaseId } from '../../base/ids.js'
 import type { KeyTree } from '../../base/keys/key-tree.js'
+import { EMPTY_LIST } from './slot-lists.js'
 
 /** The expiry of leases on members other than the leader. */
 export const FOREVER = Number.POSITIVE_INFINITY
@@ -18,8 +19,8 @@ export class Lease {
    * renewal.
    */
   remainingTtl: number
-  /** The slots of the attached keys. Most leases have none or one, which needs no tree. */
-  slots: KeyTree | number | undefined = undefined
+  /** The slots of the attached keys. Most leases have few, which are a list of `SlotLists`. */
+  slots: KeyTree | number = EMPTY_LIST
   /** Its index in `LeasedKeys`, while it has keys. */
   keysIndex = 0
   /** Expiry on the monotonic clock, in ms; FOREVER unless this member is the leader. */
@@ -37,5 +38,9 @@ export class Lease {
     this.id = id
     this.ttl = ttl
     this.remainingTtl = remainingTtl
+  }
+
+  get hasKeys(): boolean {
+    return this.slots !== EMPTY_LIST
   }
 }

@@ -211,7 +211,7 @@ export class Lessor {
   }
 
   hasKeys(id: LeaseId): boolean {
-    return this.#leases.get(id)?.slots !== undefined
+    return this.#leases.get(id)?.hasKeys === true
   }
 
   /** The keys that the lease has now, in ascending order; none if there is no such lease. */

@@ -168,6 +168,8 @@ function compare(lessor: KeyedLessor, twins: ReadonlyMap<number, Twin>, nowMs: n
     expect(lessor.revokedKeys(id)).toEqual(keys)
     expect([...lessor.keysOf(id)]).toEqual(keys)
     expect([...lessor.keysOutside(id, () => false)]).toEqual(keys)
+    const outside = [...lessor.keysOutside(id, (start, end) => start >= 'c' && end <= 'g')]
+    expect(outside).toEqual(expect.arrayContaining(keys.filter((one) => one < 'c' || one >= 'g')))
     expect(lessor.hasKeys(id)).toBe(keys.length > 0)
   }
 }
@@ -175,7 +177,7 @@ function compare(lessor: KeyedLessor, twins: ReadonlyMap<number, Twin>, nowMs: n
 afterEach(() => setSimulationSeam(undefined))
 
 test('a lessor matches a reference model, deterministically', () => {
-  // The keys of one lease then take several leaves and chunks.
+  // The keys of one lease then outgrow a list, and take several leaves and chunks.
   setSimulationSeam({
     buggify: () => false,
     mark: () => undefined,

@@ -1,5 +1,5 @@
 import type { KeyArena } from '../../../base/keys/key-arena.js'
-import { compareRecords, keyLength, WORD_BYTES } from '../../../base/keys/key-record.js'
+import { keyLength, WORD_BYTES } from '../../../base/keys/key-record.js'
 
 /** Ranges of up to this many keys use a comparison sort. */
 const COMPARED_MAX = 24
@@ -17,8 +17,7 @@ const POSITIONS = 2 ** 28
 export function sortedSlots(keys: KeyArena, count: number): Uint32Array {
   const slots = new Uint32Array(count)
   for (let slot = 0; slot < slots.length; slot++) slots[slot] = slot
-  const compare = (a: number, b: number): number =>
-    compareRecords(keys.viewOf(a), keys.offsetOf(a), keys.viewOf(b), keys.offsetOf(b))
+  const compare = (a: number, b: number): number => keys.compareSlots(a, b)
   /** Ranges still to be sorted, each with the length of its shared prefix. */
   const open = [{ from: 0, until: slots.length, shared: 0 }]
   for (let range = open.pop(); range !== undefined; range = open.pop()) {
