@@ -1,32 +1,13 @@
 /** Sends a directory listing or a long value while it is produced, with backpressure. */
-import { ALLOWANCE_MS } from '../../base/scheduling/iteration-budget.js'
 import type { MemoryBudget } from '../../base/scheduling/memory-budget.js'
 import type { V2Listing } from '../../core/v2store/listing.js'
 import type { ChunkWriter, IndexHeaders, Reply } from '../../net/http1/response/reply.js'
 import type { HeaderList } from '../../net/http1/response/send.js'
 import { CHUNK_LENGTH, writePaced } from './paced-text.js'
+import { queueStep } from './step-queue.js'
 
 /** A longer value is sent in chunks. */
 export const WHOLE_VALUE_LENGTH_MAX = 4 * CHUNK_LENGTH
-
-/** The listings that can continue, in round-robin order. Each holds a part of the memory budget. */
-const runnable = new Set<() => void>()
-let isScheduled = false
-
-function schedule(): void {
-  if (isScheduled || runnable.size === 0) return
-  isScheduled = true
-  setImmediate(() => {
-    const endMs = performance.now() + ALLOWANCE_MS.v2Responses
-    for (const step of runnable) {
-      runnable.delete(step)
-      step()
-      if (performance.now() >= endMs) break
-    }
-    isScheduled = false
-    schedule()
-  })
-}
 
 /** JSON that is produced in bounded steps. */
 export type SteppedJson = Pick<
@@ -82,10 +63,7 @@ export class ListingResponse {
     } else this.#continue()
   }
 
-  readonly #continue = (): void => {
-    runnable.add(this.#step)
-    schedule()
-  }
+  readonly #continue = (): void => queueStep(this.#step)
 
   /** Runs one step of the listing. Returns false if that has ended the response. */
   #produce(): boolean {

@@ -3,19 +3,26 @@
  * byte becomes the lone surrogate U+DC00 + byte, which valid UTF-8 never decodes to. The round trip
  * is therefore lossless, and two strings are equal if their bytes are.
  */
+import type { SlicedWork } from '../scheduling/sliced-work.js'
 
 const REPLACEMENT = '\ufffd'
 /** An invalid byte is escaped by adding it to this code unit. */
 const ESCAPE = 0xdc00
 /** Code units per `String.fromCharCode` call, whose arguments are passed on the stack. */
 const CHUNK_UNITS_MAX = 4096
+/** The bytes of one slice, if they are not valid UTF-8. */
+const SLICE_BYTES = 64 * 1024
 /** Maximum number of UTF-8 bytes per UTF-16 code unit. */
 const UTF8_BYTES_MAX = 3
 
+/** From this size on, the exception for invalid bytes costs less than decoding them in vain. */
+export const LONG_TEXT_BYTES = 4096
+
+const strictDecoder = new TextDecoder('utf-8', { ignoreBOM: true, fatal: true })
 const decoder = new TextDecoder('utf-8', { ignoreBOM: true })
 const encoder = new TextEncoder()
-/** The chunk that `escaped` is filling. */
-const units = new Uint16Array(CHUNK_UNITS_MAX)
+/** The chunk that `escaped` is filling. A typed array takes three times as long to pass on. */
+const units: number[] = []
 
 const isTrail = (byte: number | undefined): boolean => byte !== undefined && (byte & 0xc0) === 0x80
 
@@ -46,9 +53,8 @@ export function codePointAt(bytes: Uint8Array, at: number, length: number): numb
   return code
 }
 
-/** Spreading a typed array would iterate over it, which takes ten times as long. */
 const textOfUnits = (count: number): string =>
-  Reflect.apply(String.fromCharCode, undefined, units.subarray(0, count))
+  String.fromCharCode.apply(undefined, units.slice(0, count))
 
 function escaped(bytes: Uint8Array): string {
   let text = ''
@@ -69,12 +75,35 @@ function escaped(bytes: Uint8Array): string {
   return text + textOfUnits(used)
 }
 
-/**
- * Decodes `bytes` losslessly. Slower than plain decoding only if the result would contain U+FFFD.
- */
+function validText(bytes: Uint8Array): string | undefined {
+  try {
+    return strictDecoder.decode(bytes)
+  } catch {
+    return undefined
+  }
+}
+
+/** Decodes `bytes` losslessly. Slower than plain decoding if they are not valid UTF-8. */
 export function textFromBytes(bytes: Uint8Array): string {
+  if (bytes.length >= LONG_TEXT_BYTES) return validText(bytes) ?? escaped(bytes)
   const decoded = decoder.decode(bytes)
   return decoded.includes(REPLACEMENT) ? escaped(bytes) : decoded
+}
+
+/** Like `textFromBytes`. Valid UTF-8 takes one slice. */
+export function* textFromBytesInSlices(bytes: Uint8Array): SlicedWork<string> {
+  const valid = validText(bytes)
+  if (valid !== undefined) return valid
+  let text = ''
+  for (let start = 0; start < bytes.length; ) {
+    yield
+    let end = start + SLICE_BYTES
+    // A character has at most three trail bytes.
+    while (end < start + SLICE_BYTES + 3 && isTrail(bytes[end])) end++
+    text += escaped(bytes.subarray(start, end))
+    start = end
+  }
+  return text
 }
 
 /** Writes the UTF-8 encoding of `code` at `at`. Returns the end offset. */
@@ -103,10 +132,10 @@ export function bytesFromText(text: string): Uint8Array {
   const bytes = new Uint8Array(text.length * UTF8_BYTES_MAX)
   let length = 0
   for (let at = 0; at < text.length; at++) {
-    const code = text.codePointAt(at) ?? 0
-    const byte = code - ESCAPE
+    const byte = text.charCodeAt(at) - ESCAPE
     if (byte >= 0x80 && byte <= 0xff) bytes[length++] = byte
     else {
+      const code = text.codePointAt(at) ?? 0
       const isLone = code >= 0xd800 && code <= 0xdfff
       length = putCharacter(bytes, length, isLone ? 0xfffd : code)
       if (code > 0xffff) at++

@@ -25,8 +25,8 @@ export const ALLOWANCE_MS = {
    * HTTP/2 frame can hold 2,000 renewals.
    */
   keepAliveChecks: 10,
-  /** The steps of all v2 listings. */
-  v2Responses: 4,
+  /** The steps of all v2 listings, long values and large forms. */
+  v2Steps: 4,
   /** The tasks of all range reads and lease lists. A single task takes less than 2 ms. */
   v3Responses: 1,
 } as const

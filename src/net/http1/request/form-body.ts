@@ -1,5 +1,6 @@
 /** Parses the URL-encoded form in the body of a PUT or POST. */
-import { addGoQuery, Form } from './go-form.js'
+import type { SlicedWork } from '../../../base/scheduling/sliced-work.js'
+import { addGoQuery, addGoQueryInSlices, Form } from './go-form.js'
 import { parseMediaType } from './media-type.js'
 
 const FORM_TYPE = 'application/x-www-form-urlencoded'
@@ -26,4 +27,10 @@ export function formKind(contentType: string | undefined): FormKind {
 export function parseFormBody(bytes: Buffer): FormBody {
   const form = new Form()
   return { form, problem: addGoQuery(form, bytes) }
+}
+
+/** Like `parseFormBody`, for a large body. */
+export function* parseFormInSlices(bytes: Buffer): SlicedWork<FormBody> {
+  const form = new Form()
+  return { form, problem: yield* addGoQueryInSlices(form, bytes) }
 }

@@ -2,7 +2,12 @@
  * Query strings and form bodies read as Go's net/url does, with its error texts: clients of the v2
  * API see them as the cause of error 210.
  */
-import { bytesFromText, textFromBytes } from '../../../base/bytes/byte-text.js'
+import {
+  bytesFromText,
+  textFromBytes,
+  textFromBytesInSlices,
+} from '../../../base/bytes/byte-text.js'
+import { runAtOnce, type SlicedWork } from '../../../base/scheduling/sliced-work.js'
 import { bufferText } from './buffer-text.js'
 
 /**
@@ -43,6 +48,9 @@ const PERCENT = 0x25
 const PLUS = 0x2b
 /** Pairs in a form, as in Go. Each takes far more time and memory than its bytes. */
 const PARAMETERS_MAX = 10_000
+/** A slice decodes about this many bytes, or this many pairs. */
+const SLICE_BYTES = 64 * 1024
+const SLICE_PAIRS = 256
 
 const SHORT_ESCAPES: Readonly<Record<string, string>> = {
   '"': '\\"',
@@ -79,6 +87,12 @@ function hexDigit(code = 0): number {
  */
 export function decodeEscapes(bytes: Buffer, plus = PLUS): string | Buffer {
   const out = Buffer.allocUnsafe(bytes.length)
+  const length = unescapeInto(out, bytes, plus)
+  return typeof length === 'number' ? bufferText(out, 0, length) : length
+}
+
+/** Returns the number of bytes written, or the malformed escape. */
+function unescapeInto(out: Buffer, bytes: Buffer, plus: number): number | Buffer {
   let length = 0
   for (let at = 0; at < bytes.length; at++) {
     let byte = bytes[at] ?? 0
@@ -89,26 +103,48 @@ export function decodeEscapes(bytes: Buffer, plus = PLUS): string | Buffer {
     } else if (byte === PLUS) byte = plus
     out[length++] = byte
   }
-  return bufferText(out, 0, length)
+  return length
 }
 
 const escapeProblem = (bytes: Buffer): string =>
   `invalid URL escape "${[...textFromBytes(bytes)].map(quotedCharacter).join('')}"`
 
+const hasEscapes = (latin1: string): boolean => latin1.includes('%') || latin1.includes('+')
+
 /** Decodes a name or a value, which is at `start` of `query` and is `latin1` as a string. */
 function decodeComponent(query: Buffer, start: number, latin1: string): string | Buffer {
   const end = start + latin1.length
-  if (!latin1.includes('%') && !latin1.includes('+')) return bufferText(query, start, end)
+  if (!hasEscapes(latin1)) return bufferText(query, start, end)
   return decodeEscapes(query.subarray(start, end), SPACE)
 }
 
+/** Like `decodeComponent`, for a long one. */
+function* decodeInSlices(
+  query: Buffer,
+  start: number,
+  latin1: string,
+): SlicedWork<string | Buffer> {
+  const bytes = query.subarray(start, start + latin1.length)
+  if (!hasEscapes(latin1)) return yield* textFromBytesInSlices(bytes)
+  const out = Buffer.allocUnsafe(bytes.length)
+  let length = 0
+  for (let from = 0; from < bytes.length; ) {
+    let to = from + SLICE_BYTES
+    // A slice does not end inside an escape. One that is malformed ends the decoding anyway.
+    if (bytes[to - 2] === PERCENT || bytes[to - 1] === PERCENT)
+      to += bytes[to - 1] === PERCENT ? 2 : 1
+    const written = unescapeInto(out.subarray(length), bytes.subarray(from, to), SPACE)
+    if (typeof written !== 'number') return written
+    length += written
+    from = to
+    yield
+  }
+  return yield* textFromBytesInSlices(out.subarray(0, length))
+}
+
 /** Adds one pair unless `form` has its name. Returns the malformed escape, if there is one. */
-function addPair(form: Form, query: Buffer, start: number, pair: string): Buffer | undefined {
-  const found = pair.indexOf('=')
-  const equals = found === -1 ? pair.length : found
-  const name = decodeComponent(query, start, pair.slice(0, equals))
+function addPair(form: Form, name: string | Buffer, value: string | Buffer): Buffer | undefined {
   if (typeof name !== 'string') return name
-  const value = decodeComponent(query, start + equals + 1, pair.slice(equals + 1))
   if (typeof value !== 'string') return value
   if (!form.has(name)) form.set(name, value)
   return undefined
@@ -118,20 +154,43 @@ function addPair(form: Form, query: Buffer, start: number, pair: string): Buffer
  * Adds the parameters of `query` that `form` does not have yet. Returns Go's error text when any of
  * them is malformed; those that are well formed are added all the same. No value retains `query`.
  */
-export function addGoQuery(form: Form, query: Buffer): string | undefined {
+export const addGoQuery = (form: Form, query: Buffer): string | undefined =>
+  runAtOnce(addGoQueryInSlices(form, query))
+
+/** Like `addGoQuery`. The query must not change between the slices. */
+export function* addGoQueryInSlices(form: Form, query: Buffer): SlicedWork<string | undefined> {
   // A short string is searched much faster than a Buffer.
   const latin1 = query.toString('latin1')
   let problem: string | undefined
+  let sliceStart = 0
   for (let from = 0, count = 0; from < latin1.length; count++) {
     if (count === PARAMETERS_MAX) return 'number of URL query parameters exceeded limit'
     const end = latin1.indexOf('&', from)
     const pair = end === -1 ? latin1.slice(from) : latin1.slice(from, end)
     if (pair.includes(';')) problem = 'invalid semicolon separator in query'
     else if (pair !== '') {
-      const malformed = addPair(form, query, from, pair)
+      const found = pair.indexOf('=')
+      const equals = found === -1 ? pair.length : found
+      const [name, value] = [pair.slice(0, equals), pair.slice(equals + 1)]
+      const valueStart = from + equals + 1
+      const malformed =
+        pair.length <= SLICE_BYTES
+          ? addPair(
+              form,
+              decodeComponent(query, from, name),
+              decodeComponent(query, valueStart, value),
+            )
+          : addPair(
+              form,
+              yield* decodeInSlices(query, from, name),
+              yield* decodeInSlices(query, valueStart, value),
+            )
       if (malformed !== undefined) problem ??= escapeProblem(malformed)
     }
     from += pair.length + 1
+    if ((count + 1) % SLICE_PAIRS !== 0 && from - sliceStart < SLICE_BYTES) continue
+    sliceStart = from
+    yield
   }
   return problem
 }
