@@ -7,15 +7,20 @@ import { invariant } from '../invariant.js'
 
 /** Smaller parts are allocated separately, so that at most about half of a buffer is wasted. */
 export const POOLED_BYTES_MIN = 32 * 1024
-/** The response data that the largest buffer is made for: one chunk, or one write to a socket. */
+/** The response data of one chunk, or of one write to a socket. */
 export const POOLED_PAYLOAD_BYTES = 256 * 1024
 /**
  * Space beyond the payload: for the tags and lengths of a chunk's key-values, or for the last
  * HTTP/2 frame of a write. `chunk-reader.ts` and `sender.ts` assert that it is enough.
  */
 export const POOLED_SPARE_BYTES = 20 * 1024
-/** The size of the largest buffer. Larger parts are also allocated separately. */
+/** The size of the buffer for a full chunk or write. */
 export const POOLED_BYTES_MAX = POOLED_PAYLOAD_BYTES + POOLED_SPARE_BYTES
+/**
+ * The size of the largest buffer, which fits Kubernetes' largest Secret or ConfigMap. Larger parts
+ * are also allocated separately.
+ */
+export const POOLED_VALUE_BYTES_MAX = 4 * POOLED_BYTES_MAX
 /** The pool keeps buffers for this many chunks, the most that a member reads concurrently. */
 export const POOLED_CHUNKS_MAX = 32
 /** glibc returns an allocation of this size to the system when it is freed (bin/etcd). */
@@ -36,7 +41,7 @@ interface SizeClass {
 
 /**
  * By ascending size. A `freeMax` limits no response: it trades allocations against the memory that
- * stays in the pool, which is 15 MiB for all sizes together.
+ * stays in the pool, which is 24 MiB for all sizes together.
  */
 const sizeClasses: readonly SizeClass[] = [
   // A chunk that is copied from memory takes four of these, so they cover half as many chunks.
@@ -44,6 +49,9 @@ const sizeClasses: readonly SizeClass[] = [
   // Only a chunk that is not full, such as the last of a response, has this size.
   { bytes: POOLED_BYTES_MAX / 2, freeMax: POOLED_CHUNKS_MAX / 2, free: [], pairedCount: 0 },
   { bytes: POOLED_BYTES_MAX, freeMax: POOLED_CHUNKS_MAX, free: [], pairedCount: 0 },
+  // A key-value that exceeds a chunk is a part of its own.
+  { bytes: POOLED_VALUE_BYTES_MAX / 2, freeMax: POOLED_CHUNKS_MAX / 4, free: [], pairedCount: 0 },
+  { bytes: POOLED_VALUE_BYTES_MAX, freeMax: POOLED_CHUNKS_MAX / 8, free: [], pairedCount: 0 },
 ]
 invariant(
   sizeClasses.every(({ bytes }) => 2 * bytes >= RETURNED_BYTES_MIN),
@@ -61,7 +69,7 @@ export class PooledBuffer {
   readonly #sizeClass: SizeClass
   #bytes: Uint8Array | undefined
 
-  /** `length` is at most POOLED_BYTES_MAX. The bytes may be those of an earlier response. */
+  /** `length` is at most POOLED_VALUE_BYTES_MAX. The bytes may be an earlier response's. */
   constructor(length: number) {
     const sizeClass = sizeClasses.find(({ bytes }) => length <= bytes)
     invariant(sizeClass !== undefined, 'a pooled buffer has one of the sizes of the pool')
@@ -69,6 +77,11 @@ export class PooledBuffer {
     this.length = length
     this.#sizeClass = sizeClass
     this.#bytes = new Uint8Array(buffer, byteOffset, length)
+  }
+
+  /** The memory that the buffer takes, bytes. */
+  get capacity(): number {
+    return this.#sizeClass.bytes
   }
 
   /** The contents. No view of them may be used after `release`. */
@@ -104,14 +117,16 @@ function allocate(sizeClass: SizeClass): Uint8Array {
   return pair
 }
 
+/** Whether `acquirePart` takes a part of this length from the pool. */
+export const isPooledLength = (length: number): boolean =>
+  length >= threshold('range/pooled-bytes', POOLED_BYTES_MIN) && length <= POOLED_VALUE_BYTES_MAX
+
 /**
  * Returns a part that is sent once, to one receiver. It is pooled if its size allows, and may then
  * hold bytes of an earlier response, so the caller must overwrite all of it.
  */
 export function acquirePart(length: number): Part {
-  const isPooled =
-    length >= threshold('range/pooled-bytes', POOLED_BYTES_MIN) && length <= POOLED_BYTES_MAX
-  return isPooled ? new PooledBuffer(length) : new Uint8Array(length)
+  return isPooledLength(length) ? new PooledBuffer(length) : new Uint8Array(length)
 }
 
 /** The contents of a part, for its owner to fill or copy. */

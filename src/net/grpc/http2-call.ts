@@ -69,6 +69,7 @@ export class Http2Call extends ServerCall implements StreamConsumer {
     this.connection = connection
     this.headers = headers
     this.#stream = stream
+    stream.canBeBulk = method.kind === 'unary' || method.kind === 'server-stream'
   }
 
   metadata(key: string): string | undefined {
@@ -85,11 +86,6 @@ export class Http2Call extends ServerCall implements StreamConsumer {
 
   get queuedBytes(): number {
     return this.#stream.queuedBytes
-  }
-
-  /** Sends even pooled responses before the large responses of other calls. */
-  keepPriority(): void {
-    this.#stream.canBeBulk = false
   }
 
   setRequestsPaused(isPaused: boolean): void {
@@ -143,12 +139,6 @@ export class Http2Call extends ServerCall implements StreamConsumer {
   /** A queued pooled buffer is a whole chunk, and keeps all its memory until its last byte. */
   protected override get isCongested(): boolean {
     return super.isCongested || (this.#stream.isBulk && this.queuedBytes > 0 && !this.isFinished)
-  }
-
-  protected override writeReply(response: unknown): void {
-    const parts = this.partsOf(response)
-    if (parts === undefined) this.writeMessage(response)
-    else this.writeEncoded(parts)
   }
 
   /** Encodes directly into the connection's output buffer, unless the message is compressed. */

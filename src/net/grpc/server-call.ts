@@ -274,7 +274,9 @@ export abstract class ServerCall implements DeadlineEntry, UnaryCall<unknown>, S
 
   /** Writes the response of a unary call. `writeStatus` follows immediately. */
   protected writeReply(response: unknown): void {
-    this.writeMessage(response)
+    const parts = this.partsOf(response)
+    if (parts === undefined) this.writeMessage(response)
+    else this.writeEncoded(parts)
   }
 
   // Helpers for the transport.

@@ -82,7 +82,7 @@ export class Http2Stream {
   isReadingPaused = false
   /** Whether the stream has queued a pooled part, which only large responses have. */
   isBulk = false
-  /** False for a watch on a client thread, whose events are pooled too, but must not yield. */
+  /** False for a watch, whose events can be pooled too, but must not yield. */
   canBeBulk = true
 
   readonly #host: StreamHost

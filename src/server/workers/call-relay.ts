@@ -193,7 +193,6 @@ export class CallRelay {
       call.fail(TOO_MANY)
       return { onRequest: () => undefined, onRequestsEnd: () => undefined }
     }
-    call.keepPriority()
     const slot = this.#begin(TO_MAIN.OPEN, tag, call, undefined)
     const relayed = this.#at(slot)
     const isOpen = (): boolean => this.#calls[slot] === relayed

@@ -8,6 +8,7 @@ import {
   overwriteReleasedBuffers,
   POOLED_BYTES_MAX,
   POOLED_BYTES_MIN,
+  POOLED_VALUE_BYTES_MAX,
   PooledBuffer,
   releaseParts,
   unpooled,
@@ -63,7 +64,8 @@ test('the largest buffers of a pair do not overlap, even when they reuse smaller
 })
 
 test('only parts of medium size are pooled', () => {
-  const sizes = [POOLED_BYTES_MIN - 1, POOLED_BYTES_MIN, POOLED_BYTES_MAX, POOLED_BYTES_MAX + 1]
+  const largest = POOLED_VALUE_BYTES_MAX
+  const sizes = [POOLED_BYTES_MIN - 1, POOLED_BYTES_MIN, largest, largest + 1]
   const parts = sizes.map((size) => acquirePart(size))
   expect(parts.map((part) => bytesOf(part).length)).toEqual(sizes)
   expect(parts.map((part) => part instanceof PooledBuffer)).toEqual([false, true, true, false])
@@ -73,6 +75,8 @@ test.each([
   [BYTES, 64],
   [POOLED_BYTES_MAX / 2, 16],
   [POOLED_BYTES_MAX, 32],
+  [POOLED_BYTES_MAX + 1, 8],
+  [POOLED_VALUE_BYTES_MAX, 4],
 ])('the pool keeps buffers of %i bytes: at most %i, and none after a clear', (bytes, count) => {
   const first = cycle(bytes)
   expect(reused(cycle(bytes), first)).toHaveLength(count)

@@ -1,4 +1,4 @@
-import type { Part } from '../../../base/bytes/buffer-pool.js'
+import { type Part, PooledBuffer } from '../../../base/bytes/buffer-pool.js'
 import { ownedBytes } from '../../../base/bytes/owned-bytes.js'
 import type { MemoryBudget } from '../../../base/scheduling/memory-budget.js'
 
@@ -62,7 +62,7 @@ export class QueuedOutput {
 
   /** Changes the number of holders, and returns the bytes that this adds or frees. */
   #count(part: Part, by: 1 | -1): number {
-    const { length } = part
+    const length = part instanceof PooledBuffer ? part.capacity : part.length
     if (length < SHARED_BYTES_MIN) return PART_OVERHEAD_BYTES + length
     const before = this.#holders.get(part) ?? 0
     if (before + by === 0) this.#holders.delete(part)
