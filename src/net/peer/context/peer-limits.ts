@@ -21,11 +21,17 @@ export const REMOTES_MAX = 64
 /** Maximum size of the body of an error response. */
 export const ERROR_BODY_BYTES_MAX = 4096
 
+/**
+ * At a link heartbeat, a stream keeps a large buffer of up to this multiple of the most that it has
+ * needed since the previous one. A new buffer costs more than copying a large entry into it.
+ */
+export const KEPT_BUFFER_FACTOR = 4
+
 /** The buffer sizes of a stream's frame decoder, bytes. */
 export interface DecoderSizes {
   /** Initial size of the buffer for incomplete frames. Complete frames do not need that buffer. */
   readonly pendingBytesMin: number
-  /** A larger buffer is released at the next link heartbeat. */
+  /** A larger buffer is released at a link heartbeat, unless recent frames have needed it. */
   readonly pendingKeptBytesMax: number
   /**
    * Frames between these sizes share slabs. glibc returns freed slabs to the OS, as it does larger

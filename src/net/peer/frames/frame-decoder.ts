@@ -3,7 +3,7 @@
  */
 import { invariant } from '../../../base/invariant.js'
 import type { Message } from '../../../wire/raftpb.js'
-import { type DecoderSizes, PEER_SIZES } from '../context/peer-limits.js'
+import { type DecoderSizes, KEPT_BUFFER_FACTOR, PEER_SIZES } from '../context/peer-limits.js'
 
 /** The peer sent malformed stream data. The connection is closed. */
 export class StreamFormatError extends Error {
@@ -45,6 +45,8 @@ export abstract class FrameDecoder {
   #isStopped = false
   /** Whether a link heartbeat has arrived since a large `#pending` was last released. */
   #isReleaseDue = false
+  /** The largest frame since then, bytes. */
+  #largestBytes = 0
 
   constructor(sink: FrameSink, sizes: DecoderSizes = PEER_SIZES) {
     this.#sizes = sizes
@@ -89,13 +91,11 @@ export abstract class FrameDecoder {
     this.#pendingBytes -= used
   }
 
-  /**
-   * Growing the buffer again for each large frame would cost more than decoding the frame, so the
-   * buffer is kept until the next link heartbeat.
-   */
   #releaseLargePending(): void {
     this.#isReleaseDue = false
-    if (this.#pending.length <= this.#sizes.pendingKeptBytesMax) return
+    const neededBytes = KEPT_BUFFER_FACTOR * this.#largestBytes
+    this.#largestBytes = 0
+    if (this.#pending.length <= Math.max(this.#sizes.pendingKeptBytesMax, neededBytes)) return
     this.#pending = new Uint8Array(0)
   }
 
@@ -108,6 +108,7 @@ export abstract class FrameDecoder {
       const frame = bytes.subarray(start, frameEnd)
       const message = this.decodeBorrowed?.(frame) ?? this.decode(this.#copy(frame))
       start = frameEnd
+      if (frame.length > this.#largestBytes) this.#largestBytes = frame.length
       if (message === undefined) this.#isReleaseDue = true
       this.#sink.onFrame(message, frame.length)
     }

@@ -4,6 +4,7 @@ import { invariant } from '../../../base/invariant.js'
 import type { Message } from '../../../wire/raftpb.js'
 import { Writer } from '../../../wire/writer.js'
 import type { PeerContext } from '../context/peer-context.js'
+import { KEPT_BUFFER_FACTOR } from '../context/peer-limits.js'
 import type { FrameEncoder } from '../frames/frame-encoder.js'
 import { networkErrorText } from '../http/dial.js'
 import { isChunked } from './stream-response.js'
@@ -49,7 +50,9 @@ export class OutgoingStream {
   readonly #onError = (error: Error): void => this.#lose('write', networkErrorText(error))
   #out: Writer
   /** Buffers that the socket did not drain at once, oldest first, and where each ends. */
-  readonly #lent: { readonly out: Writer; readonly endBytes: number }[] = []
+  #lent: { readonly out: Writer; readonly endBytes: number }[] = []
+  /** The largest write since the last link heartbeat, bytes. */
+  #largestBytes = 0
   #isFlushQueued = false
   #isOpen = true
   /** Messages in `#out`, then running totals: written to the socket, and accepted by the kernel. */
@@ -140,6 +143,7 @@ export class OutgoingStream {
       : out.view().subarray(CHUNK_HEADER_BYTES)
     this.#writtenMessages += this.#queuedMessages
     this.#writtenBytes += bytes.length
+    if (bytes.length > this.#largestBytes) this.#largestBytes = bytes.length
     this.#queuedMessages = 0
     const written = this.#writtenMessages
     // Usually the kernel accepts everything at once, so a callback is used only under backpressure.
@@ -195,11 +199,13 @@ export class OutgoingStream {
     this.flush()
   }
 
-  /** Large buffers are reused between link heartbeats, as allocation costs more than a copy. */
+  /** Releases the buffers that recent writes have not needed. */
   #releaseLargeBuffers(): void {
-    this.#lent.length = 0
+    const neededBytes = KEPT_BUFFER_FACTOR * this.#largestBytes
+    this.#largestBytes = 0
+    this.#lent = this.#lent.filter(({ out }) => out.buffer.length <= neededBytes)
     if (this.#out.position > CHUNK_HEADER_BYTES) return
-    this.#out.reset(this.#context.sizes.largeOutputBytes)
+    this.#out.reset(Math.max(this.#context.sizes.largeOutputBytes, neededBytes))
     this.#out.position = CHUNK_HEADER_BYTES
   }
 
