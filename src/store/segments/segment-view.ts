@@ -18,8 +18,12 @@ export class SegmentView {
   /** Describes the key index that `fileChunks` has returned. Read-only outside this class. */
   index: SealedIndex | undefined
   readonly #isUncached: boolean
+  #chunkBuffer: Uint8Array | undefined
 
-  /** With `isUncached`, `fileChunks` reads the device, one chunk at a time. */
+  /**
+   * With `isUncached`, `fileChunks` reads the device, one chunk at a time. Each chunk is then valid
+   * only until the read of the next begins.
+   */
   constructor(segment: Segment, { isUncached = false } = {}) {
     this.#isUncached = isUncached
     this.segment = segment
@@ -68,7 +72,8 @@ export class SegmentView {
   *#readBytes(block: RowRange): Steps<Uint8Array> {
     const { segment, deleted } = this
     const { table } = segment
-    const { bytes } = yield* segment.readBlock(block, deleted, undefined, this.#isUncached)
+    if (this.#isUncached) this.#chunkBuffer ??= segment.blockBuffer()
+    const { bytes } = yield* segment.readBlock(block, deleted, this.#chunkBuffer, this.#isUncached)
     for (let position = block.from; position < block.until; position++) {
       if (!deleted.has(position)) continue
       const at = table.offset(position) - table.offset(block.from)
