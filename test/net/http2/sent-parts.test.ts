@@ -10,7 +10,9 @@ import {
   overwriteReleasedBuffers,
   PooledBuffer,
 } from '../../../src/base/bytes/buffer-pool.js'
+import { MemoryBudget } from '../../../src/base/scheduling/memory-budget.js'
 import { FlushQueue } from '../../../src/net/http2/framing/flush-queue.js'
+import { QueuedOutput } from '../../../src/net/http2/framing/queued-output.js'
 import { Sender } from '../../../src/net/http2/framing/sender.js'
 import { TrafficCounters } from '../../../src/net/http2/framing/traffic-counters.js'
 import { FRAME_HEADER_BYTES } from '../../../src/net/http2/protocol.js'
@@ -26,7 +28,7 @@ const nextTurn = (): Promise<void> => new Promise((done) => setImmediate(done))
 const psk = Buffer.alloc(32, 1)
 const ciphers = 'PSK+HIGH'
 
-async function openStream(isTls: boolean) {
+async function openStream(isTls: boolean, output?: QueuedOutput) {
   const server = isTls ? tls.createServer({ ciphers, pskCallback: () => psk }) : createServer()
   await once(server.listen(0, '127.0.0.1'), 'listening')
   const address = { host: '127.0.0.1', port: (server.address() as AddressInfo).port }
@@ -49,6 +51,7 @@ async function openStream(isTls: boolean) {
     traffic: new TrafficCounters(),
     owner: { beforeFlush: () => undefined, onBacklog: () => undefined },
     outputBacklogBytesMax: WINDOW_BYTES,
+    output,
   })
   sender.window = WINDOW_BYTES
   sender.initialWindow = WINDOW_BYTES
@@ -160,4 +163,22 @@ test('a full socket with a tiny window does not get a large buffer for each fram
   }
   const sizes = write.mock.calls.map(([bytes]) => (bytes as Uint8Array).buffer.byteLength)
   expect([sizes.length, sizes.filter((size) => size > PART_BYTES).length]).toEqual([10, 1])
+})
+
+test('TLS gets a large shared part in a few whole blocks, which the budget counts', async () => {
+  const budget = new MemoryBudget(2 ** 30)
+  const { socket, sender, stream, receiveAll } = await openStream(true, new QueuedOutput(budget))
+  const write = vi.spyOn(socket, 'write')
+  const part = new Uint8Array(32 * 16_384).fill(7)
+  stream.sendParts([part])
+  const received = await receiveAll()
+  expect(received.filter((byte) => byte === 7)).toHaveLength(part.length)
+  expect(write.mock.calls.length).toBeLessThan(4)
+  expect([sender.queuedBytes, budget.bytesOf('output')]).toEqual([0, 0])
+})
+
+test('a queued pooled part counts with its whole buffer', () => {
+  const budget = new MemoryBudget(2 ** 30)
+  new QueuedOutput(budget).hold(pooled(300_000))
+  expect(budget.bytesOf('output')).toBeGreaterThan(550_000)
 })

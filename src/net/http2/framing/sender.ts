@@ -3,6 +3,7 @@ import type { Duplex } from 'node:stream'
 import {
   type Part,
   POOLED_BYTES_MAX,
+  POOLED_PAYLOAD_BYTES,
   POOLED_SPARE_BYTES,
   PooledBuffer,
 } from '../../../base/bytes/buffer-pool.js'
@@ -215,7 +216,7 @@ export class Sender implements Flushable {
 
   /**
    * Appends a part from `start` to `end` as payload. A pooled part is copied, so it stays with the
-   * caller. Other large payloads are referenced, and must not be modified afterwards.
+   * caller. Other large payloads may be referenced, and must not be modified afterwards.
    */
   payload(part: Part, start: number, end: number): void {
     if (part instanceof PooledBuffer) {
@@ -223,8 +224,12 @@ export class Sender implements Flushable {
       this.writer.raw(part.bytes.subarray(start, end))
       return
     }
+    // TLS would join the frames of a write in a new buffer, so a block costs it no further copy.
+    const fillsBlock = !this.#isPlainSocket && part.length >= POOLED_PAYLOAD_BYTES
+    if (fillsBlock && this.#block === undefined && this.output?.isLarge === false)
+      this.#maybeBeginBlock()
     const bytes = end - start === part.length ? part : part.subarray(start, end)
-    if (bytes.length < REFERENCED_BYTES_MIN) {
+    if (bytes.length < REFERENCED_BYTES_MIN || (fillsBlock && this.#block !== undefined)) {
       this.writer.raw(bytes)
       return
     }
