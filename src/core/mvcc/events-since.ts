@@ -78,7 +78,8 @@ function scanEvents(
   done: (outcome: EventsOutcome) => void,
 ): void {
   const { bytesMax = BYTES_MAX, eventsMax = Number.POSITIVE_INFINITY } = wanted
-  const cursor = state.rows.rowCursor(wanted.from, wanted.to, wanted.fromSub)
+  let { to } = wanted
+  let cursor = state.rows.rowCursor(wanted.from, to, wanted.fromSub)
   const events: StoreEvent[] = []
   let revisions = 0
   let bytes = 0
@@ -87,6 +88,8 @@ function scanEvents(
     cursor.close()
     done({ kind: 'events', events, nextRevision: revision(next), ...(nextSub > 0 && { nextSub }) })
   }
+  const isFull = (): boolean =>
+    revisions > 0 && (revisions >= wanted.revisionsMax || bytes >= bytesMax)
   const onRows = (rows: readonly Row[]): void => {
     for (const row of rows) {
       if (events.length >= eventsMax) {
@@ -94,8 +97,7 @@ function scanEvents(
         return
       }
       if (row.main !== last) {
-        const isFull = revisions >= wanted.revisionsMax || bytes >= bytesMax
-        if (isFull && revisions > 0) {
+        if (isFull()) {
           finish(row.main)
           return
         }
@@ -105,8 +107,18 @@ function scanEvents(
       bytes += row.value.length
       events.push(eventOfRow(row))
     }
-    if (rows.length === 0) finish(wanted.to + 1)
-    else cursor.next(ROWS_PER_CHUNK, onRows)
+    const newest = rows.at(-1)
+    if (newest === undefined) {
+      finish(to + 1)
+      return
+    }
+    if (last < to && isFull() && state.rows.isClosed !== true) {
+      // Only the rest of this revision is wanted. Later rows would be read in vain.
+      to = last
+      cursor.close()
+      cursor = state.rows.rowCursor(last, to, newest.sub + 1)
+    }
+    cursor.next(ROWS_PER_CHUNK, onRows)
   }
   cursor.next(ROWS_PER_CHUNK, onRows)
 }

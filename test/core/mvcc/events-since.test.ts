@@ -1,9 +1,10 @@
 // Goal: a watcher that starts at a past revision gets each event once, in whole revisions, or a
 // compaction error. Method: read a small store in batches.
 import fc from 'fast-check'
-import { expect, test } from 'vitest'
+import { expect, test, vi } from 'vitest'
 import type { EventsOutcome } from '../../../src/core/mvcc/events-since.js'
 import type { MvccStore } from '../../../src/core/mvcc/mvcc-store.js'
+import { Segment } from '../../../src/store/segments/segment.js'
 import {
   bytes,
   closed,
@@ -133,4 +134,20 @@ test('a read of a few keys keeps its limits, and notices a compaction', async ()
   const reading = read(store, wanted)
   store.compact(4)
   expect(await reading).toEqual({ kind: 'compacted', compactRevision: 4 })
+})
+
+test('a full batch reads the rest of its revision, and no later block', async () => {
+  const { store, backend } = await openFixture()
+  const large = bytes('x'.repeat(300_000))
+  for (const keys of ['ab', 'c']) {
+    const transaction = store.begin()
+    for (const key of keys) transaction.put(bytes(key), large, NO_LEASE)
+    transaction.end()
+  }
+  await flushed(backend)
+  const reads = vi.spyOn(Segment.prototype, 'readBlock')
+  expect(await pieces(store, { revisionsMax: 1 })).toEqual([['2 a', '2 b'], ['3 c']])
+  const { length } = reads.mock.calls
+  reads.mockRestore()
+  expect(length).toBe(3)
 })
