@@ -1,3 +1,4 @@
+import type { PooledBuffer } from '../../base/bytes/buffer-pool.js'
 import { NO_LEASE, type Revision, revision } from '../../base/ids.js'
 import { invariant } from '../../base/invariant.js'
 import type { Compare } from '../../wire/rpc.js'
@@ -10,6 +11,7 @@ import { KeyIndex } from './key-index/key-index.js'
 import type { HashSeed } from './key-index/slot-table.js'
 import type { LeaseAttachments } from './lease-attachments.js'
 import { LiveBytes } from './live-bytes.js'
+import { readPooledKey, readPooledRow } from './pooled-rows.js'
 import { type PreviousDone, previousLink, readPrevious } from './previous-values.js'
 import { CompactionHold } from './range/compaction-hold.js'
 import { RangeCursor } from './range/range-cursor.js'
@@ -196,6 +198,14 @@ export class MvccStore implements RestoreTarget {
     return readRange(this.#state, query, this.#state.currentRevision)
   }
 
+  /** The encoded key-value of one key, if it is large; see `pooled-rows.ts`. The caller owns it. */
+  pooledKv(
+    query: Pick<RangeQuery, 'key' | 'revision'>,
+    bytesMax: number,
+  ): PooledBuffer | undefined {
+    return readPooledKey(this.#state, query, bytesMax)
+  }
+
   /**
    * Reads the keys of a range (not a single key) without their values, for a response of at most
    * `bytesMax`. Returns undefined if it would be larger, rows must be read, or more than `keysMax`
@@ -283,6 +293,11 @@ export class MvccStore implements RestoreTarget {
     if (link === 0) return undefined
     const { chains } = this.#state.index
     return this.#state.rows.getRow(chains.main(link), chains.sub(link), true)
+  }
+
+  /** Like `prevKv`, for a large key-value; see `pooled-rows.ts`. The caller owns it. */
+  pooledPrevKv(event: StoreEvent): PooledBuffer | undefined {
+    return readPooledRow(this.#state, previousLink(this.#state, event))
   }
 
   /** Like `prevKv`, without blocking, for as many of the first events as fit in one chunk. */

@@ -221,6 +221,7 @@ function composeHub(
       holdEvents: () => store().holdEvents(),
       prevKvs: (events, done) => store().prevKvs(events, done),
       prevKv: (event) => current().store.prevKv(event),
+      pooledPrevKv: (event) => current().store.pooledPrevKv(event),
     },
     clusterId: start.clusterId,
     memberId: start.id,

@@ -14,6 +14,11 @@ import type { Watcher } from './watcher.js'
 const FEW_GROUPS = 8
 /** A revision of this size fills a stream's send queue by itself. */
 const LARGE_REVISION_BYTES = 256 * 1024
+/**
+ * A batch of one watcher takes pooled buffers until it has this size. The pool has no more, and a
+ * pooled buffer can be twice as large as the bytes that the batch counts.
+ */
+const POOLING_BYTES_MAX = 8 * 1024 * 1024
 
 /** Unsynced watchers with the same position, range and settings. They share one response body. */
 class CatchUpGroup {
@@ -42,7 +47,12 @@ interface CatchUpBatchOptions {
    */
   readonly bytesMax: number
   readonly revisionBytesMax: number
-  readonly fieldOf: (shared: SharedEvent, wantsPrevious: boolean) => EventField
+  /** See `EventDelivery.fieldOf`. */
+  readonly fieldOf: (
+    shared: SharedEvent,
+    wantsPrevious: boolean,
+    isSentOnce?: boolean,
+  ) => EventField
 }
 
 /**
@@ -59,6 +69,8 @@ export class CatchUpBatch {
   readonly #previousInterests = new IntervalMap<CatchUpGroup>()
   readonly #fieldsMax = threshold('watch/batch-events', BATCH_EVENTS_MAX)
   readonly #largeBytes = threshold('watch/large-revision-bytes', LARGE_REVISION_BYTES)
+  /** Such a batch is sent at most once, because its watcher then has a later position. */
+  readonly #hasOneWatcher: boolean
   #tail: RevisionTail | undefined = undefined
   readonly isZeroCopy: boolean
   /** Maximum memory of one revision's events; see `isOversized`. */
@@ -84,7 +96,9 @@ export class CatchUpBatch {
     if (group.nextRevision !== 0 || modRevision < group.from) return
     const [sample] = group.watchers as [Watcher]
     if (!sample.accepts(event) || !this.#maybeEnter(group, modRevision)) return
-    const field = this.#options.fieldOf(shared, sample.settings.wantsPrevious)
+    const mayPool =
+      this.#hasOneWatcher && this.#bytes < Math.min(POOLING_BYTES_MAX, this.#options.bytesMax / 2)
+    const field = this.#options.fieldOf(shared, sample.settings.wantsPrevious, mayPool)
     group.events.add(field)
     this.#fieldCount++
     if (field.length > this.#currentBytes) this.#currentBytes = field.length
@@ -93,6 +107,7 @@ export class CatchUpBatch {
   constructor(watchers: readonly Watcher[], options: CatchUpBatchOptions) {
     this.#options = options
     this.revisionBytesMax = options.revisionBytesMax
+    this.#hasOneWatcher = watchers.length === 1
     this.isZeroCopy = watchers.every(({ stream }) => stream.isZeroCopy)
     for (const watcher of watchers) {
       const name = groupName(watcher)

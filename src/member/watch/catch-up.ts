@@ -210,7 +210,8 @@ export class CatchUp {
       revisionsMax: this.#revisionsMax,
       bytesMax: Math.max(RESPONSE_BYTES_MIN, budget),
       revisionBytesMax: this.#revisionBytesMax,
-      fieldOf: (shared, wantsPrevious) => this.#delivery.fieldOf(shared, wantsPrevious),
+      fieldOf: (shared, wantsPrevious, isSentOnce) =>
+        this.#delivery.fieldOf(shared, wantsPrevious, isSentOnce),
     })
   }
 

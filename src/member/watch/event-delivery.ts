@@ -1,8 +1,10 @@
 import { isBytes } from '../../base/any-realm.js'
+import type { Part } from '../../base/bytes/buffer-pool.js'
 import type { StoreEvent } from '../../core/mvcc/store-event.js'
 import { EventList } from './event-list.js'
 import type { ResponseEncoder } from './response-encoder.js'
 import type { EventField, SharedEvent } from './shared-event.js'
+import type { WatchHistory } from './watch-history.js'
 import type { Watcher } from './watcher.js'
 
 /**
@@ -15,11 +17,12 @@ const SLOT_COUNT = 2 * SHARED_IDS
 export class EventDelivery {
   readonly #encoder: ResponseEncoder
   readonly #prevKv: (event: StoreEvent) => Uint8Array | undefined
+  readonly #pooledPrevKv: WatchHistory['pooledPrevKv']
   readonly #fragmentBytes: number
   /**
    * The responses of one event by watch id, without and with prev_kv; valid for `#sharedFor` only.
    */
-  readonly #shared = new Array<readonly Uint8Array[] | undefined>(SLOT_COUNT).fill(undefined)
+  readonly #shared = new Array<readonly Part[] | undefined>(SLOT_COUNT).fill(undefined)
   readonly #usedSlots: number[] = []
   #eventsSent = 0
   #responsesSent = 0
@@ -29,11 +32,13 @@ export class EventDelivery {
     options: Readonly<{
       encoder: ResponseEncoder
       prevKv: (event: StoreEvent) => Uint8Array | undefined
+      pooledPrevKv: WatchHistory['pooledPrevKv']
       fragmentBytes: number
     }>,
   ) {
     this.#encoder = options.encoder
     this.#prevKv = options.prevKv
+    this.#pooledPrevKv = options.pooledPrevKv
     this.#fragmentBytes = options.fragmentBytes
   }
 
@@ -47,13 +52,19 @@ export class EventDelivery {
     return this.#responsesSent
   }
 
-  /** Sends a revision's only event to one watcher. A single event is never fragmented. */
-  sendOne(watcher: Watcher, shared: SharedEvent, revision: number): void {
+  /**
+   * Sends a revision's only event to one watcher. A single event is never fragmented. `isOnly` says
+   * that no other watcher receives the event now.
+   */
+  sendOne(watcher: Watcher, shared: SharedEvent, revision: number, isOnly = false): void {
     watcher.isQuiet = false
     watcher.sentRevision = revision
     this.#eventsSent++
     this.#responsesSent++
-    watcher.stream.send(this.#partsFor(watcher, shared, revision), 1)
+    const parts = isOnly
+      ? this.#compose(watcher, shared, revision, true)
+      : this.#partsFor(watcher, shared, revision)
+    watcher.stream.send(parts, 1)
   }
 
   /** Clears the responses that `sendOne` cached, so that the event can be garbage-collected. */
@@ -70,9 +81,11 @@ export class EventDelivery {
     return content
   }
 
-  /** One event as a field of a response. */
-  fieldOf(shared: SharedEvent, wantsPrevious: boolean): EventField {
-    return wantsPrevious ? shared.withPrevious(this.#prevKv) : shared.plain()
+  /** One event as a field of a response. With `isSentOnce`, the field may have a pooled part. */
+  fieldOf(shared: SharedEvent, wantsPrevious: boolean, isSentOnce = false): EventField {
+    if (!wantsPrevious) return shared.plain()
+    const pooled = isSentOnce && shared.lacksPrevious && this.#pooledPrevKv(shared.event)
+    return pooled ? shared.forOnlyReceiver(pooled) : shared.withPrevious(this.#prevKv)
   }
 
   /**
@@ -105,7 +118,7 @@ export class EventDelivery {
     }
   }
 
-  #partsFor(watcher: Watcher, shared: SharedEvent, revision: number): readonly Uint8Array[] {
+  #partsFor(watcher: Watcher, shared: SharedEvent, revision: number): readonly Part[] {
     const { id } = watcher
     const { wantsPrevious } = watcher.settings
     if (id < 0 || id >= SHARED_IDS) return this.#compose(watcher, shared, revision)
@@ -120,9 +133,14 @@ export class EventDelivery {
     return parts
   }
 
-  #compose(watcher: Watcher, shared: SharedEvent, revision: number): readonly Uint8Array[] {
+  #compose(
+    watcher: Watcher,
+    shared: SharedEvent,
+    revision: number,
+    isSentOnce = false,
+  ): readonly Part[] {
     const head = this.#encoder.head(revision, watcher.id, false)
-    const field = this.fieldOf(shared, watcher.settings.wantsPrevious)
+    const field = this.fieldOf(shared, watcher.settings.wantsPrevious, isSentOnce)
     return isBytes(field) ? [head, field] : [head, ...field.parts]
   }
 

@@ -1,4 +1,5 @@
 import { isBytes } from '../../base/any-realm.js'
+import { type Part, unpooled } from '../../base/bytes/buffer-pool.js'
 import { joinBytes } from '../../base/bytes/join-bytes.js'
 import { ownedBytes } from '../../base/bytes/owned-bytes.js'
 import { threshold } from '../../base/fault-injection/buggify.js'
@@ -32,7 +33,7 @@ export class EventList {
   /** The position that follows the last run. */
   #slab: ArrayBufferLike | undefined = undefined
   #slabOffset = -1
-  #parts: readonly Uint8Array[] | undefined = undefined
+  #parts: readonly Part[] | undefined = undefined
   #fragments: Map<number, readonly EventList[]> | undefined = undefined
 
   get count(): number {
@@ -49,7 +50,7 @@ export class EventList {
   }
 
   /** The bytes to send. Add no event after reading them. */
-  get parts(): readonly Uint8Array[] {
+  get parts(): readonly Part[] {
     this.#parts ??= this.#assembleParts()
     return this.#parts
   }
@@ -71,7 +72,7 @@ export class EventList {
    * Splits the list as etcd does: each fragment holds as many events as stay below the limit, but
    * at least one. Add no event afterwards.
    */
-  fragmentParts(bytesMax: number): (readonly Uint8Array[])[] {
+  fragmentParts(bytesMax: number): (readonly Part[])[] {
     this.#fragments ??= new Map()
     const fragments = this.#fragments.get(bytesMax) ?? this.#split(bytesMax)
     this.#fragments.set(bytesMax, fragments)
@@ -111,12 +112,12 @@ export class EventList {
     return fragments
   }
 
-  #assembleParts(): readonly Uint8Array[] {
+  #assembleParts(): readonly Part[] {
     const joinedBytesMax = threshold('watch/joined-bytes', JOINED_BYTES_MAX)
     const isSmall =
       this.#count > 1 &&
       this.#bytes <= Math.min(joinedBytesMax, this.#count * JOINED_MEAN_BYTES_MAX)
-    const parts: Uint8Array[] = []
+    const parts: Part[] = []
     for (const [at, first] of this.#firsts.entries()) {
       const length = this.#lengths[at] as number
       if (!isBytes(first)) parts.push(...first.parts)
@@ -124,7 +125,7 @@ export class EventList {
       else parts.push(isSmall ? runOf(first, length) : sharedRunOf(first, length))
     }
     const isScattered = this.#bytes < (parts.length - 1) * QUEUED_MEAN_BYTES_MIN
-    return isSmall || isScattered ? [joinBytes(parts)] : parts
+    return isSmall || isScattered ? [joinBytes(parts.map(unpooled))] : parts
   }
 }
 

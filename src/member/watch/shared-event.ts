@@ -1,3 +1,4 @@
+import { type Part, PooledBuffer } from '../../base/bytes/buffer-pool.js'
 import { ownedBytes } from '../../base/bytes/owned-bytes.js'
 import { kvBytes, type StoreEvent } from '../../core/mvcc/store-event.js'
 import { varintSize } from '../../core/raft/entry-size.js'
@@ -19,8 +20,11 @@ const REFERENCED_BYTES_MIN = 16 * 1024
 const slabs = new SlabWriter()
 const slabsWithPrevious = new SlabWriter()
 
-/** An event as a field of WatchResponse. A large one consists of parts, to avoid copying them. */
-export type EventField = Uint8Array | Readonly<{ parts: readonly Uint8Array[]; length: number }>
+/**
+ * An event as a field of WatchResponse. A large one consists of parts, to avoid copying them. Only
+ * `SharedEvent.forOnlyReceiver` returns a field with a pooled part.
+ */
+export type EventField = Uint8Array | Readonly<{ parts: readonly Part[]; length: number }>
 
 /** Reads the key-value that an event replaced. */
 type ReadPrevious = (event: StoreEvent) => Uint8Array | undefined
@@ -55,14 +59,22 @@ export class SharedEvent {
     this.#withPrevious = previous === undefined ? this.plain() : encode(this.event, previous)
     return this.#withPrevious
   }
+
+  /**
+   * Like `withPrevious`, for a field that is sent at most once. It takes over `previous`, and is
+   * not cached, so no other watcher can get it.
+   */
+  forOnlyReceiver(previous: PooledBuffer): EventField {
+    return encodeInParts(this.event, previous)
+  }
 }
 
-function encodeInParts(event: StoreEvent, previous: Uint8Array | undefined): EventField {
+function encodeInParts(event: StoreEvent, previous: Part | undefined): EventField {
   writePrefix(slabs.begin(FRAMING_BYTES_MAX), event, previous)
-  const parts = [slabs.end(), ...(event.large?.parts ?? [ownedBytes(event.kv)])]
+  const parts: Part[] = [slabs.end(), ...(event.large?.parts ?? [ownedBytes(event.kv)])]
   if (previous !== undefined) {
     writeFieldPrefix(slabs.begin(FRAMING_BYTES_MAX), PREV_KV_TAG, previous.length)
-    parts.push(slabs.end(), ownedBytes(previous))
+    parts.push(slabs.end(), previous instanceof PooledBuffer ? previous : ownedBytes(previous))
   }
   return { parts, length: parts.reduce((sum, { length }) => sum + length, 0) }
 }
@@ -82,7 +94,7 @@ function encode(event: StoreEvent, previous: Uint8Array | undefined): EventField
 }
 
 /** Writes everything that precedes the bytes of the event's key-value. */
-function writePrefix(writer: Writer, event: StoreEvent, previous: Uint8Array | undefined): void {
+function writePrefix(writer: Writer, event: StoreEvent, previous: Part | undefined): void {
   const isDelete = event.type === 'DELETE'
   const length = (isDelete ? 2 : 0) + fieldBytes(kvBytes(event)) + fieldBytes(previous?.length)
   writeFieldPrefix(writer, EVENTS_TAG, length)

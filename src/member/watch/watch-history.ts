@@ -1,3 +1,4 @@
+import type { PooledBuffer } from '../../base/bytes/buffer-pool.js'
 import type { Revision } from '../../base/ids.js'
 import type { EventsOutcome, EventsWanted } from '../../core/mvcc/events-since.js'
 import type { PreviousDone } from '../../core/mvcc/previous-values.js'
@@ -25,6 +26,8 @@ export interface WatchHistory {
    * Synchronous.
    */
   prevKv(event: StoreEvent): Uint8Array | undefined
+  /** Like `prevKv`, if the key-value is large and cheap to read. The caller owns the result. */
+  pooledPrevKv(event: StoreEvent): PooledBuffer | undefined
   /** Whether the disk is too slow for more calls of `prevKv` in this event-loop iteration. */
   readonly isReadBudgetSpent: boolean
   /** Like `prevKv`, without blocking, for one or more of the first events. */

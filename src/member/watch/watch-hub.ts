@@ -143,6 +143,7 @@ export class WatchHub {
     this.#delivery = new EventDelivery({
       encoder,
       prevKv: (event) => history.prevKv(event),
+      pooledPrevKv: (event) => history.pooledPrevKv(event),
       fragmentBytes: options.fragmentBytes ?? FRAGMENT_BYTES,
     })
     this.#catchUp = new CatchUp({
@@ -366,7 +367,7 @@ export class WatchHub {
         continue
       }
       watcher.nextRevision = revision + 1
-      this.#delivery.sendOne(watcher, shared, revision)
+      this.#delivery.sendOne(watcher, shared, revision, touched.length === 1)
     }
     touched.length = 0
     this.#delivery.forget()

@@ -1,3 +1,4 @@
+import type { Part } from '../../base/bytes/buffer-pool.js'
 import { latin1FromBytes } from '../../base/bytes/latin1.js'
 import { errors } from '../../base/errors.js'
 import { buggify, mark } from '../../base/fault-injection/buggify.js'
@@ -202,7 +203,7 @@ export class WatchStream {
   }
 
   /** Queues one response with events. Check `isBlocked` before sending more. */
-  send(parts: readonly Uint8Array[], eventCount: number): void {
+  send(parts: readonly Part[], eventCount: number): void {
     if (this.#isClosed) return
     this.#noteDrained()
     this.#queuedResponses++

@@ -1,3 +1,4 @@
+import type { Part } from '../../base/bytes/buffer-pool.js'
 import type { StoreEvent } from '../../core/mvcc/store-event.js'
 import type { SharedEvent } from './shared-event.js'
 
@@ -36,7 +37,7 @@ export interface WatcherStream {
   progressPeriodMs: number
   progressDueMs: number
   watchers(): Iterable<Watcher>
-  send(parts: readonly Uint8Array[], eventCount: number): void
+  send(parts: readonly Part[], eventCount: number): void
   sendProgress(watchId: number): void
   cancelWithReason(watcher: Watcher, cancelReason: string, compactRevision: number): void
   cancelCompacted(watcher: Watcher, compactRevision: number): void

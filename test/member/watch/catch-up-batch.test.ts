@@ -1,6 +1,7 @@
 // Goal: watchers with the same request share one response, which ends at a revision boundary when
 // it is full. Method: feed a batch with events from a model store.
 import { expect, test } from 'vitest'
+import { bytesOf } from '../../../src/base/bytes/buffer-pool.js'
 import { CatchUpBatch } from '../../../src/member/watch/catch-up-batch.js'
 import { SharedEvent } from '../../../src/member/watch/shared-event.js'
 import { EVENT_OBJECT_BYTES } from '../../../src/member/watch/watch-limits.js'
@@ -45,7 +46,7 @@ function batchOf(watchers: readonly Watcher[], revisionsMax = 9, bytesMax = 9999
   const shown = () =>
     [...batch.groups].map(
       (group) =>
-        `${Buffer.concat(batch.eventsOf(group).parts).filter(Boolean).join('')}>${batch.nextOf(group)}`,
+        `${Buffer.concat(batch.eventsOf(group).parts.map(bytesOf)).filter(Boolean).join('')}>${batch.nextOf(group)}`,
     )
   return { batch, shown }
 }

@@ -1,6 +1,7 @@
 // Goal: events are encoded once for all equivalent watchers, fragmented as in etcd, and counted.
 // Method: inspect the response parts that clients of a hub get from a model store.
 import { expect, test, vi } from 'vitest'
+import { bytesOf } from '../../../src/base/bytes/buffer-pool.js'
 import { revision, term } from '../../../src/base/ids.js'
 import { EventList } from '../../../src/member/watch/event-list.js'
 import { type EventField, SharedEvent } from '../../../src/member/watch/shared-event.js'
@@ -174,6 +175,6 @@ test('a large event refers to its key-values, unless they are small parts of a b
   const field = new SharedEvent({ ...event, kv }).withPrevious(() => previous)
   const { parts, bytes } = listOf([field, field])
   expect(parts.filter((part) => part === kv)).toHaveLength(2)
-  expect(parts.some((part) => part.buffer === previous.buffer)).toBe(false)
-  expect(Buffer.concat(parts)).toHaveLength(bytes)
+  expect(parts.some((part) => bytesOf(part).buffer === previous.buffer)).toBe(false)
+  expect(Buffer.concat(parts.map(bytesOf))).toHaveLength(bytes)
 })

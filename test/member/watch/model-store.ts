@@ -74,6 +74,10 @@ export class ModelStore implements WatchHistory {
   }
 
   /** Reads chunks of two values. */
+  pooledPrevKv(): undefined {
+    return undefined
+  }
+
   prevKvs(events: readonly StoreEvent[], done: PreviousDone): void {
     const values = events.slice(0, 2).map((event) => this.previousOf(event))
     this.#pending.push(() => done(this.isClosed ? STORE_CLOSED : values))

@@ -1,5 +1,6 @@
 /** A client of one watch stream: a sink that can be slow, and what it has read so far. */
 
+import { type Part, PooledBuffer, unpooled } from '../../../src/base/bytes/buffer-pool.js'
 import { bytesFromLatin1 } from '../../../src/base/bytes/latin1.js'
 import type { Revision } from '../../../src/base/ids.js'
 import type { WatchHub } from '../../../src/member/watch/watch-hub.js'
@@ -25,11 +26,13 @@ export class TestClient implements WatchSink {
   readonly parts: (readonly Uint8Array[])[] = []
   readonly stream: WatchStream
   readonly isZeroCopy: boolean
+  /** The pooled parts that it has read and released. */
+  pooledCount = 0
   isSlow = false
   queuedBytes = 0
   /** The number of queued bytes at which the sink reports that it is full. */
   readonly limit: number
-  #queue: (readonly Uint8Array[])[] = []
+  #queue: (readonly Part[])[] = []
   #wasFull = false
   #onDrain: () => void = () => {}
 
@@ -46,7 +49,7 @@ export class TestClient implements WatchSink {
     this.stream = hub.open({ sink: this, mayWatch, mayGoOn })
   }
 
-  sendEncoded(parts: readonly Uint8Array[]): boolean {
+  sendEncoded(parts: readonly Part[]): boolean {
     if (!this.isSlow) {
       this.#deliver(parts)
       return true
@@ -103,7 +106,10 @@ export class TestClient implements WatchSink {
     return this.responses.splice(0)
   }
 
-  #deliver(parts: readonly Uint8Array[]): void {
+  #deliver(sent: readonly Part[]): void {
+    const pooled = sent.filter((part) => part instanceof PooledBuffer)
+    this.pooledCount += pooled.length
+    const parts = pooled.length === 0 ? (sent as readonly Uint8Array[]) : sent.map(unpooled)
     this.parts.push(parts)
     this.responses.push(WatchResponse.decode(Buffer.concat(parts)))
   }

@@ -1,5 +1,6 @@
 // Goal: watches reserve memory until they end, and catching up waits for unread output. Method: a hub with a small budget.
 import { expect, test, vi } from 'vitest'
+import { bytesOf } from '../../../src/base/bytes/buffer-pool.js'
 import { MemoryBudget, memoryRejection } from '../../../src/base/scheduling/memory-budget.js'
 import type { EventsWanted } from '../../../src/core/mvcc/events-since.js'
 import { WatchResponse } from '../../../src/wire/rpc.js'
@@ -92,7 +93,7 @@ test('watchers of different ranges share a few parts of a large revision', () =>
   for (let at = 0; at < 150; at++) {
     const client = new TestClient(hub)
     client.create({ key: keyOf(at), end: keyOf(4000 - at) })
-    client.sendEncoded = (parts) => sent.push(parts) > 0
+    client.sendEncoded = (parts) => sent.push(parts.map(bytesOf)) > 0
   }
   commit(...changes(4000, 'v'.repeat(1000)))
   settle()

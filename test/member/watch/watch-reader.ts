@@ -1,3 +1,4 @@
+import { type Part, unpooled } from '../../../src/base/bytes/buffer-pool.js'
 import type { Revision } from '../../../src/base/ids.js'
 import type { WatchHub } from '../../../src/member/watch/watch-hub.js'
 import type { WatchSink } from '../../../src/member/watch/watch-sink.js'
@@ -32,7 +33,8 @@ export class WatchReader implements WatchSink {
     this.stream.onRequest(WatchRequest.create({ createRequest }))
   }
 
-  sendEncoded(parts: readonly Uint8Array[]): boolean {
+  sendEncoded(sent: readonly Part[]): boolean {
+    const parts = sent.map(unpooled)
     if (!this.isSlow && this.#queue.length === 0) {
       this.#take(parts)
       return true

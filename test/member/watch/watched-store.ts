@@ -62,6 +62,7 @@ export class WatchedStore {
         holdEvents: () => store().holdEvents(),
         prevKvs: (events, done) => store().prevKvs(events, done),
         prevKv: (event) => store().prevKv(event),
+        pooledPrevKv: (event) => store().pooledPrevKv(event),
       },
       clusterId: clusterId(1n),
       memberId: memberId(2n),

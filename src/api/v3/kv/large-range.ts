@@ -1,12 +1,19 @@
 /** Encodes large range responses in parts. One big buffer would block other requests. */
 
 import { isBytes } from '../../../base/any-realm.js'
-import { acquirePart, bytesOf, type Part } from '../../../base/bytes/buffer-pool.js'
+import {
+  acquirePart,
+  bytesOf,
+  type Part,
+  type PooledBuffer,
+} from '../../../base/bytes/buffer-pool.js'
 import { threshold } from '../../../base/fault-injection/buggify.js'
 import { framedBytes, writeFrame } from '../../../core/mvcc/range/key-value-fields.js'
+import { asKeyValues } from '../../../core/mvcc/stored-key-value.js'
 import type { RpcFailure } from '../../../ports/rpc.js'
 import { type Encodable, preEncodedBytes } from '../../../wire/codec.js'
-import { RangeResponse } from '../../../wire/rpc.js'
+import type { KeyValue } from '../../../wire/mvccpb.js'
+import { RangeResponse, type ResponseHeader } from '../../../wire/rpc.js'
 
 /** Below this total size, key-values are copied into one buffer with the rest of the response. */
 const LARGE_BYTES_MIN = 64 * 1024
@@ -24,6 +31,24 @@ export const KEY_VALUES_FIELD = 2
 /** A tag of one byte, and a length of up to 53 bits. */
 const PREFIX_BYTES_MAX = 9
 
+/** The response to a get of one large value. `rangeInParts` takes over its buffer. */
+export class PooledKeyValueResponse {
+  readonly header: ResponseHeader
+  readonly kv: PooledBuffer
+  readonly count = 1
+
+  /** Takes over `kv`, an encoded KeyValue. */
+  constructor(header: ResponseHeader, kv: PooledBuffer) {
+    this.header = header
+    this.kv = kv
+  }
+
+  /** A copy, for an encoder that does not take parts. */
+  get kvs(): readonly KeyValue[] {
+    return asKeyValues([this.kv.bytes.slice()])
+  }
+}
+
 /**
  * Encodes a large response as parts that refer to the stored key-values. Joining them would copy
  * megabytes several times. Returns `undefined` for a small response.
@@ -31,6 +56,11 @@ const PREFIX_BYTES_MAX = 9
 export function rangeInParts(
   response: Encodable<typeof RangeResponse>,
 ): readonly Part[] | undefined {
+  if (response instanceof PooledKeyValueResponse) {
+    const { header, kv, count } = response
+    const prefix = fieldPrefix(KEY_VALUES_FIELD, kv.length)
+    return [RangeResponse.encode({ header }), prefix, kv, RangeResponse.encode({ count })]
+  }
   const { header, kvs = [], more, count } = response
   const isJoined = isBytes(kvs)
   const isSmall = isJoined

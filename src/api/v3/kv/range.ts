@@ -19,7 +19,7 @@ import { checkPermission, clientOf, permissionSnapshot } from '../auth/permissio
 import { failureOf, type ServiceContext } from '../method.js'
 import { ChunkedMessage, rangeSegments } from './chunked-message.js'
 import { bufferedKeyValues } from './key-value-sources.js'
-import { CHUNKED_BYTES_MIN, KEY_VALUES_FIELD } from './large-range.js'
+import { CHUNKED_BYTES_MIN, KEY_VALUES_FIELD, PooledKeyValueResponse } from './large-range.js'
 import { measureRange } from './measured-range.js'
 import type { RangeCall } from './range-call.js'
 import { collectRange } from './range-collector.js'
@@ -83,6 +83,7 @@ function readRange(context: ServiceContext, range: RangeCall): void {
       return
     }
   }
+  if (query.end === '' && maybeReplyPooled(context, range)) return
   let outcome: RangeOutcome | undefined
   if (query.end === '') outcome = store.range(query)
   else if (isLimited) {
@@ -144,6 +145,23 @@ function readInChunks(context: ServiceContext, range: RangeCall): void {
       sent: { count: returned, framedBytes: source.length },
     })
   })
+}
+
+/** Responds to a get of one large value from a pooled buffer. Returns false for any other get. */
+function maybeReplyPooled({ member }: ServiceContext, range: RangeCall): boolean {
+  const { request, call, startedMs, query } = range
+  if (request.keysOnly || request.countOnly || !isInKeyOrder(request)) return false
+  const { store } = member
+  const kv = store.pooledKv(query, threshold('range/chunked-bytes', CHUNKED_BYTES_MIN) - 1)
+  if (kv === undefined) return false
+  const at = store.currentRevision
+  call.reply(new PooledKeyValueResponse(member.header(at), kv))
+  member.rangeServed(request, query, startedMs, {
+    reply: { header: undefined, kvs: [], more: false, count: 1 },
+    revision: at,
+    sent: { count: 1, framedBytes: framedBytes(kv.length) },
+  })
+  return true
 }
 
 /** Responds to a keys-only range from already encoded keys, without reading values. */

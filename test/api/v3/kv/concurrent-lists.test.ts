@@ -1,4 +1,4 @@
-// Goal: no client gets a wrong byte of a list, although all lists share pooled buffers. Method:
+// Goal: no client gets a wrong byte of a list or a get, although they share pooled buffers. Method:
 // seeded clients on each transport read, pause, cancel and disconnect amid writes, compactions and
 // snapshots. Released buffers are overwritten, and every byte is compared with a model.
 
@@ -243,7 +243,7 @@ const embeddedClient =
 
 test('concurrent lists have the right bytes amid cancellations and changes', async () => {
   const listed = await new ListedStore().replaceBackend()
-  const put = (at: number): void =>
+  const put = (at: number): unknown =>
     listed.put(at, at === 7 ? HUGE_VALUE_BYTES : pick(random, VALUE_BYTES) + random(60))
   for (let at = 0; at < KEYS; at++) put(at)
   const [plain, secure] = [await grpcClient(listed, 'TCP'), await grpcClient(listed, 'TLS')]
@@ -267,6 +267,7 @@ test('concurrent lists have the right bytes amid cancellations and changes', asy
       for (let count = 0; count < LISTS_PER_CLIENT || changeCount < 2 * changes.length; ) {
         if (isOver) return
         await pause(30)
+        expect(endings).toContain(await client(listed.get(pick(random, [7, random(KEYS)]))))
         const ending = await client(listed.list(pick(random, [0, 0, 0, 12, 45, KEYS])))
         expect(listed.failures).toEqual([])
         expect(endings).toContain(ending)

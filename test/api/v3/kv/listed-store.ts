@@ -7,6 +7,7 @@ import type { ServiceContext } from '../../../../src/api/v3/method.js'
 import { overwriteReleasedBuffers } from '../../../../src/base/bytes/buffer-pool.js'
 import { revision } from '../../../../src/base/ids.js'
 import { MvccStore } from '../../../../src/core/mvcc/mvcc-store.js'
+import type { TransactionResult } from '../../../../src/core/mvcc/txn/write-transaction.js'
 import { MemoryChannel } from '../../../../src/net/grpc/memory-channel.js'
 import type { RpcMethod } from '../../../../src/ports/rpc.js'
 import type { SegmentFiles } from '../../../../src/ports/segment-files.js'
@@ -97,17 +98,17 @@ export class ListedStore {
   }
 
   /** Writes key number `at`, with a value that no other revision has. */
-  put(at: number, valueBytes: number): void {
+  put(at: number, valueBytes: number): TransactionResult {
     const { store } = this.opened
     const name = `key${String(at).padStart(5, '0')}`
     const modRevision = revision(store.currentRevision + 1)
     const [key, value] = [Buffer.from(name), Buffer.alloc(valueBytes, `${modRevision}.`)]
     const transaction = store.begin()
     transaction.put(key, value, NO_LEASE)
-    transaction.end()
     const { createRevision = modRevision, version = 0 } = this.#model.get(name) ?? {}
     const kv = { key, value, createRevision, modRevision, version: version + 1 }
     this.#model.set(name, KeyValue.create(kv))
+    return transaction.end()
   }
 
   /** Compacts the whole history as the member does, and then merges the segments. */
@@ -120,6 +121,16 @@ export class ListedStore {
     }
     await flushed(backend, true)
     await promisedVoid((done) => backend.defragment(done))
+  }
+
+  /** A get of key number `at`, which must exist, at the current revision. */
+  get(at: number): List {
+    const { request, response } = this.list()
+    const kv = response.kvs[at] as KeyValue
+    return {
+      request: { ...request, key: kv.key, rangeEnd: new Uint8Array(0) },
+      response: { ...response, kvs: [kv], count: 1 },
+    }
   }
 
   /** A list at the current revision. */

@@ -1,5 +1,7 @@
 import type { WatchPermissions } from '../../../../src/api/v3/served-member.js'
 import { watchPermissions } from '../../../../src/api/v3/watch/watch-permissions.js'
+import { unpooled } from '../../../../src/base/bytes/buffer-pool.js'
+import { joinBytes } from '../../../../src/base/bytes/join-bytes.js'
 import { bytesFromLatin1, latin1FromBytes } from '../../../../src/base/bytes/latin1.js'
 import { revision } from '../../../../src/base/ids.js'
 import type { Member } from '../../../../src/member/member.js'
@@ -162,7 +164,7 @@ export class WatchClient {
     }
     const sink: WatchSink = {
       sendEncoded: (parts) => {
-        const bytes = joined(parts)
+        const bytes = joinBytes(parts.map(unpooled))
         this.#noteGiven(node.member, bytes)
         if (queuedBytes === 0) scheduleRead()
         queuedBytes += bytes.length
@@ -279,14 +281,4 @@ export class WatchClient {
       leave()
     }
   }
-}
-
-function joined(parts: readonly Uint8Array[]): Uint8Array {
-  const whole = new Uint8Array(parts.reduce((sum, part) => sum + part.length, 0))
-  let at = 0
-  for (const part of parts) {
-    whole.set(part, at)
-    at += part.length
-  }
-  return whole
 }
