@@ -65,6 +65,7 @@ export const WATCH_BUGS: readonly KnownBug[] = [
       member: (_place, member) => {
         const { store } = member
         const prevKv = store.prevKv.bind(store)
+        store.pooledPrevKv = () => undefined
         store.prevKv = (event) =>
           prevKv({ ...event, modRevision: (event.modRevision - 1) as typeof event.modRevision })
       },
