@@ -5,6 +5,7 @@ import { EntryApplier } from './apply/entry-applier.js'
 import { PlaintextPasswords } from './apply/plaintext-passwords.js'
 import { BackendMaintenance } from './backend/backend-maintenance.js'
 import { Compactor } from './backend/compactor.js'
+import { WalCatchUp } from './catch-up/wal-catch-up.js'
 import { ClusterSupervisor } from './cluster/cluster-supervisor.js'
 import { DeadMembers } from './cluster/dead-member-removal.js'
 import { DowngradeService } from './cluster/downgrade-service.js'
@@ -203,6 +204,7 @@ export function assembleMember(options: MemberOptions): MemberParts {
     settings,
     snapshotIndex,
     spoolSnapshotData,
+    storage,
     stageSnapshot: (message, body, data) => {
       if (message.snapshot !== undefined) health.onSnapshotOffered(message.snapshot.metadata.index)
       return stageSnapshot(message, body, data)
@@ -222,6 +224,10 @@ export function assembleMember(options: MemberOptions): MemberParts {
       slowDisk.onMessage()
     },
   })
+
+  const { walReader } = options
+  const catchUp = new WalCatchUp({ log, node, settings, storage, walReader, current, runState, loop })
+  if (settings.catchesUpFromWal) node.useCompactedLog(catchUp)
 
   // Snapshots and the backend.
   const snapshots = new Snapshotter({
@@ -524,6 +530,7 @@ export function assembleMember(options: MemberOptions): MemberParts {
     logWriter,
     loop,
     inbox,
+    catchUp,
     exchange,
     compactor,
     maintenance,

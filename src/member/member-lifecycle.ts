@@ -2,6 +2,7 @@ import { NO_MEMBER } from '../base/ids.js'
 import type { ProposalAdmission } from './admission/proposal-admission.js'
 import type { BackendMaintenance } from './backend/backend-maintenance.js'
 import type { Compactor } from './backend/compactor.js'
+import type { WalCatchUp } from './catch-up/wal-catch-up.js'
 import type { ClusterSupervisor } from './cluster/cluster-supervisor.js'
 import type { DeadMembers } from './cluster/dead-member-removal.js'
 import type { DowngradeService } from './cluster/downgrade-service.js'
@@ -43,6 +44,7 @@ export interface MemberLifecycleOptions
     'appliedIndex' | 'follow' | 'hasInput' | 'poke' | 'run' | 'stop' | 'writeDeferred'
   >
   readonly inbox: Pick<PeerInbox, 'expire' | 'isRemoved' | 'isSelfRemoved'>
+  readonly catchUp: Pick<WalCatchUp, 'tick'>
   readonly exchange: Pick<SnapshotExchange, 'afterReplacement'>
   readonly compactor: Pick<Compactor, 'poke' | 'stop'>
   readonly maintenance: Pick<BackendMaintenance, 'start'>
@@ -124,6 +126,7 @@ export class MemberLifecycle {
     if (deadMembers !== undefined) deadMembers.tick(nowMs)
     this.#options.promoter?.tick(nowMs)
     this.#options.space?.tick()
+    this.#options.catchUp.tick()
     this.#options.health.tick()
     this.#options.handover.tick(nowMs)
     this.#options.preferred.tick(nowMs)

@@ -11,6 +11,7 @@ import type { PeerEvents, PeerNetwork } from '../ports/peer-network.js'
 import type { RequestTracer } from '../ports/tracing.js'
 import type { LargeSnapshot } from '../store/snapshot/snapshot-file.js'
 import type { DiskSpace } from '../store/space/disk-space.js'
+import type { WalReader } from '../store/wal/wal-reader.js'
 import type { Entry, HardState, Snapshot } from '../wire/raftpb.js'
 import type { MemberSettings } from './member-settings.js'
 import type { MemberObserver } from './observe/metrics-observer.js'
@@ -66,6 +67,7 @@ export interface MemberOptions extends SharedPorts {
   readonly state: ReplicatedState
   readonly hub: WatchHub
   readonly wal: MemberWal
+  readonly walReader: WalReader
   readonly network: PeerNetwork
   readonly requestIds: RequestIds
   /** Adds the data that Raft has not seen to a received snapshot. */

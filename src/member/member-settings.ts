@@ -18,6 +18,8 @@ export interface MemberSettings {
    * (`--snapshot-catchup-entries`).
    */
   readonly catchUpEntries: number
+  /** Whether a leader reads older entries from its WAL, to avoid a snapshot. Default false. */
+  readonly catchesUpFromWal?: boolean
   /**
    * Additional entries that accumulate before the in-memory Raft log is truncated. The default and
    * minimum is 1.

@@ -25,6 +25,9 @@ export interface DiskError extends Error {
 /** Completion callback of a write. The error is undefined on success. */
 export type DiskDone = (error: DiskError | undefined) => void
 
+/** Completion callback of a read of `count` bytes. */
+export type DiskReadDone = (error: DiskError | undefined, count: number) => void
+
 export interface DiskEntry {
   readonly kind: 'file' | 'directory'
   /** Length of a file; unspecified for a directory. */
@@ -120,5 +123,7 @@ export interface Disk {
    * Fills `target` from file offset `offset`. Returns the bytes read, fewer only at end of file.
    */
   readInto(path: string, offset: number, target: Uint8Array): number
+  /** The same, off the main thread. `count` is 0 after an error. */
+  readIntoAsync(path: string, offset: number, target: Uint8Array, done: DiskReadDone): void
   open(path: string, options: OpenOptions): DiskFile
 }

@@ -88,7 +88,11 @@ function onAppendRejected(raft: Raft, progress: Progress, message: RaftMessage):
       `${raft.name} received MsgAppResp(rejected, hint: (index ${rejectHint}, term ${logTerm})) ` +
       `from ${idToHex(progress.id)} for index ${index}`,
   )
-  const hint = logTerm > 0 ? raft.log.findConflictByTerm(rejectHint, logTerm).index : rejectHint
+  let hint = rejectHint
+  if (logTerm > 0) {
+    hint = raft.log.findConflictByTerm(hint, logTerm).index
+    hint = raft.compactedLog?.findConflictByTerm(progress.id, hint, logTerm) ?? hint
+  }
   if (!progress.maybeDecreaseTo(index, hint)) return
   raft.logger.debug(
     () =>

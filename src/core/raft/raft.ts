@@ -12,6 +12,7 @@ import {
 } from '../../base/ids.js'
 import { invariant } from '../../base/invariant.js'
 import type { Entry, HardState } from '../../wire/raftpb.js'
+import type { CompactedLog } from './compacted-log.js'
 import type { CheckedConfig } from './config.js'
 import { payloadsSize } from './entry-size.js'
 import type { LogPosition } from './log-position.js'
@@ -75,6 +76,8 @@ export class Raft {
   randomizedElectionTimeoutTicks = 0
   /** From the loss of its data until a leader has brought this member up to date. */
   hasLostData = false
+  /** Without it, a follower that needs compacted entries gets a snapshot. */
+  compactedLog: CompactedLog | undefined
   #isRollbackRepaired = false
 
   constructor(config: CheckedConfig) {

@@ -6,6 +6,7 @@ import type { LogIndex, MemberId, Term } from '../../base/ids.js'
 import { NO_MEMBER, ZERO_TERM } from '../../base/ids.js'
 import { invariant } from '../../base/invariant.js'
 import type { ConfChange, ConfChangeV2, ConfState, Entry, HardState } from '../../wire/raftpb.js'
+import type { CompactedLog } from './compacted-log.js'
 import { asConfChangeV2, encodeConfChange } from './confchange/conf-change.js'
 import { checkConfig, type RaftConfig } from './config.js'
 import { applyConfChange } from './configuration.js'
@@ -31,6 +32,7 @@ import {
 } from './raft-outcome.js'
 import { type BasicStatus, basicStatusOf, type Status, statusOf } from './raft-status.js'
 import type { ReadState, Ready, SoftState } from './ready.js'
+import { maybeSendAppend } from './replication.js'
 import { type AreDifferent, type DataLoss, findDivergence } from './rollback.js'
 import { step } from './step.js'
 import { tick } from './tick.js'
@@ -271,6 +273,18 @@ export class RawNode {
 
   status(): Status {
     return statusOf(this.#raft)
+  }
+
+  /** From now on, a leader asks `compactedLog` for entries before it sends a snapshot. */
+  useCompactedLog(compactedLog: CompactedLog): void {
+    this.#raft.compactedLog = compactedLog
+  }
+
+  /** The `CompactedLog` has fetched what `id` needs, or has failed to. */
+  resumeAppends(id: MemberId): void {
+    const raft = this.#raft
+    const progress = raft.role === 'leader' ? raft.tracker.progress.get(id) : undefined
+    if (progress !== undefined) while (maybeSendAppend(raft, progress, false));
   }
 
   /** The last message to `id` could not be sent. */

@@ -1,7 +1,8 @@
 /** The messages with which a leader replicates its log. */
-import type { LogIndex } from '../../base/ids.js'
+import type { LogIndex, Term } from '../../base/ids.js'
 import { idToHex, type MemberId, previousIndex } from '../../base/ids.js'
 import { invariant } from '../../base/invariant.js'
+import type { Entry } from '../../wire/raftpb.js'
 import { describeProgress } from './describe.js'
 import { payloadsSize } from './entry-size.js'
 import { minIndex } from './log-position.js'
@@ -15,9 +16,8 @@ export function sendAppend(raft: Raft, to: Progress): void {
 }
 
 /**
- * Sends the next entries that `to` lacks, or a snapshot if they are compacted. Returns whether a
- * message was sent. Nothing is sent to a paused follower, and an empty append only if
- * `evenIfEmpty`.
+ * Sends the next entries that `to` lacks, or a snapshot if they are gone. Returns whether a message
+ * was sent. Nothing is sent to a paused follower, and an empty append only if `evenIfEmpty`.
  */
 export function maybeSendAppend(raft: Raft, to: Progress, evenIfEmpty: boolean): boolean {
   if (to.isPaused()) return false
@@ -26,19 +26,45 @@ export function maybeSendAppend(raft: Raft, to: Progress, evenIfEmpty: boolean):
   invariant(to.match < to.next, 'a follower is not sent entries that it has acknowledged')
   const previous = previousIndex(to.next)
   const logTerm = log.term(previous)
-  if (typeof logTerm !== 'number') return maybeSendSnapshot(raft, to)
+  if (typeof logTerm !== 'number') return maybeSendCompacted(raft, to, evenIfEmpty)
   // With a full window, send only an empty append. Its response shows which others arrived.
   const isThrottled = to.state === 'replicate' && to.inflights.isFull()
   const entries = isThrottled
     ? NO_ENTRIES
     : log.entriesFrom(to.next, raft.config.maxSizePerMessageBytes)
-  if (entries === 'compacted') return maybeSendSnapshot(raft, to)
+  if (entries === 'compacted') return maybeSendCompacted(raft, to, evenIfEmpty)
   if (entries.length === 0 && !evenIfEmpty) return false
-  const commit = log.committed
-  raft.send({ type: 'MsgApp', to: to.id, index: previous, logTerm, entries, commit })
+  sendEntries(raft, to, logTerm, entries)
+  return true
+}
+
+/** `logTerm` is the term of the entry before `to.next`. */
+function sendEntries(raft: Raft, to: Progress, logTerm: Term, entries: readonly Entry[]): void {
+  const commit = raft.log.committed
+  raft.send({ type: 'MsgApp', to: to.id, index: previousIndex(to.next), logTerm, entries, commit })
   const bytes = entries.length === 0 ? 0 : payloadsSize(entries)
   to.onEntriesSent({ count: entries.length, bytes })
   to.sentCommit = commit
+}
+
+/** Sends entries that the storage has compacted, once they are fetched, or else a snapshot. */
+function maybeSendCompacted(raft: Raft, to: Progress, evenIfEmpty: boolean): boolean {
+  const { compactedLog, config } = raft
+  if (compactedLog === undefined || !to.recentActive) return maybeSendSnapshot(raft, to)
+  const previous = previousIndex(to.next)
+  const logTerm = compactedLog.term(to.id, previous)
+  if (logTerm === 'pending') return false
+  if (logTerm === 'unavailable') return maybeSendSnapshot(raft, to)
+  if (to.inflights.isFull() || to.inflights.bytes >= compactedLog.inflightBytesMax) {
+    if (!evenIfEmpty) return false
+    sendEntries(raft, to, logTerm, NO_ENTRIES)
+    to.isAppendPaused = true
+    return true
+  }
+  const entries = compactedLog.entriesAfter(to.id, previous, config.maxSizePerMessageBytes)
+  if (entries.length === 0) return false
+  invariant(entries[0]?.index === to.next, 'fetched entries continue the log of the follower')
+  sendEntries(raft, to, logTerm, entries)
   return true
 }
 

@@ -116,6 +116,7 @@ export async function composeMember<Network extends PeerNetwork>(
     state,
     hub,
     wal: adapt?.log?.(wal) ?? wal,
+    walReader: start.wal.reader,
     network,
     requestIds: new RequestIds(start.id, ports.entropy),
     spoolSnapshotData: (chunks) => received.spool(chunks),

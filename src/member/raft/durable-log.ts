@@ -138,7 +138,7 @@ export class DurableLog implements MemberWal {
 
   /** Deletes every WAL segment that a restart does not need, unless `--max-wals` is 0. */
   purgeForSpace(): void {
-    this.#wal.purge(Math.min(1, this.#walFilesMax))
+    this.#wal.purge(Math.min(1, this.#walFilesMax), false)
   }
 
   close(done: Done): void {

@@ -18,6 +18,11 @@ import type { Leadership } from './leadership.js'
 import { lostEntries } from './lost-entries.js'
 import type { RaftLoop } from './raft-loop.js'
 
+/** The memory of an entry in the Raft log, without its payload. */
+const ENTRY_OVERHEAD_BYTES = 200
+/** Unapplied entries may raise the Raft log's memory to this multiple of `logBytesMax`. */
+const BACKLOG_LOG_SHARE = 2
+
 export interface PeerInboxOptions
   extends Pick<
     MemberOptions,
@@ -34,13 +39,14 @@ export interface PeerInboxOptions
     | 'snapshotIndex'
     | 'spoolSnapshotData'
     | 'stageSnapshot'
+    | 'storage'
     | 'wal'
   > {
   readonly current: Pick<CurrentState, 'state'>
   readonly runState: Pick<RunState, 'isDraining' | 'isStopped'>
   readonly leadership: Pick<Leadership, 'leaderId'>
   readonly failover: Pick<FastFailover, 'onRefused'>
-  readonly loop: Pick<RaftLoop, 'follow' | 'noteInput' | 'poke'>
+  readonly loop: Pick<RaftLoop, 'appliedIndex' | 'follow' | 'noteInput' | 'poke'>
   readonly space?:
     | { dropsEntries(message: Message): boolean; onSnapshotRejected(): void }
     | undefined
@@ -129,6 +135,7 @@ export class PeerInbox implements PeerEvents {
       return
     }
     if (message.type === 'MsgApp' && this.#options.space?.dropsEntries(message)) return
+    if (message.type === 'MsgApp' && this.#outrunsApplying(message)) return
     if (!this.step(message) && !this.#forwarded.add(message)) {
       log.warn('dropped forwarded proposals: too many are waiting for a leader', {
         'remote-peer-id': message.from.toString(16),
@@ -136,6 +143,20 @@ export class PeerInbox implements PeerEvents {
     }
     this.#options.onMessage?.(message)
     loop.follow()
+  }
+
+  /**
+   * Whether an append must be dropped, and sent again later, because too many committed entries
+   * wait to be applied. A leader's WAL can hold more entries than this member's memory, and
+   * delivers them faster than they are applied. Only a member that is catching up drops any.
+   */
+  #outrunsApplying({ commit, entries, index }: Message): boolean {
+    if (entries.length === 0 || commit <= index + entries.length) return false
+    const { loop, node, settings, storage, wal } = this.#options
+    const { logBytesMax = Number.POSITIVE_INFINITY } = settings
+    const count = node.committed - loop.appliedIndex
+    const bytes = storage.payloadBytes + wal.queuedBytes + count * ENTRY_OVERHEAD_BYTES
+    return count > 0 && bytes > BACKLOG_LOG_SHARE * logBytesMax
   }
 
   /** Passes one message to Raft; returns false if Raft dropped its proposals. */

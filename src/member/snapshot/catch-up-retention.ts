@@ -86,8 +86,8 @@ export class CatchUpRetention {
   #abandon(id: MemberId, index: LogIndex): void {
     this.#receivers.delete(id)
     this.#options.log.warn(
-      'the Raft log reached its memory limit before a follower caught up, so the follower needs ' +
-        'another snapshot; if this repeats, reduce the write load, or give this member more ' +
+      'the Raft log reached its memory limit before a follower caught up, so the follower may ' +
+        'need another snapshot; if this repeats, reduce the write load, or give this member more ' +
         'memory and raise --snapshot-catchup-entries',
       { 'remote-peer-id': idToHex(id), 'remote-peer-index': index },
     )

@@ -1,4 +1,5 @@
 import {
+  close,
   closeSync,
   constants,
   fdatasync,
@@ -9,6 +10,7 @@ import {
   mkdirSync,
   open,
   openSync,
+  read,
   readdirSync,
   readFileSync,
   readSync,
@@ -32,6 +34,7 @@ import type {
   DiskError,
   DiskErrorCode,
   DiskFile,
+  DiskReadDone,
   LockOutcome,
   OpenOptions,
 } from '../../ports/disk.js'
@@ -273,6 +276,19 @@ export const createNodeDisk = (syncWrite: SyncDescriptor | undefined): Disk => (
       } finally {
         closeSync(descriptor)
       }
+    })
+  },
+
+  readIntoAsync(path: string, offset: number, target: Uint8Array, done: DiskReadDone): void {
+    open(path, 'r', (unopened, descriptor) => {
+      const readFrom = (at: number): void =>
+        read(descriptor, target, at, target.length - at, offset + at, (error, count) => {
+          if (error === null && count > 0 && at + count < target.length) readFrom(at + count)
+          else if (error === null) close(descriptor, () => done(undefined, at + count))
+          else close(descriptor, () => done(new FileError('read', path, error), 0))
+        })
+      if (unopened === null) readFrom(0)
+      else done(new FileError('read', path, unopened), 0)
     })
   },
 

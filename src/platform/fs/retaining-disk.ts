@@ -4,7 +4,7 @@ import type {
   Disk,
   DiskDone,
   DiskEntry,
-  DiskFile,
+  DiskFile, DiskReadDone,
   DiskUsage,
   OpenOptions,
 } from '../../ports/disk.js'
@@ -172,6 +172,10 @@ export class RetainingDisk implements Disk {
 
   readInto(path: string, offset: number, target: Uint8Array): number {
     return this.#disk.readInto(path, offset, target)
+  }
+
+  readIntoAsync(path: string, offset: number, target: Uint8Array, done: DiskReadDone): void {
+    this.#disk.readIntoAsync(path, offset, target, done)
   }
 
   #isHidden(path: string): boolean {

@@ -5,6 +5,9 @@ import { type CacheSizes, memoryLimit, raftLogBytesMax } from '../memory/memory-
 /** Allowance for gRPC overhead on top of the request size limit. */
 export const GRPC_OVERHEAD_BYTES = 512 * 1024
 
+/** A lower `--snapshot-catchup-entries` asks for snapshots, so the WAL is not used instead. */
+const CATCH_UP_ENTRIES_DEFAULT = 5000
+
 /** Every setting, even an optional one, except those that only the simulator changes. */
 type ServerSettings = Required<
   Omit<CompositionSettings, 'admission' | 'appends' | 'cutSlackEntries' | 'retention'>
@@ -24,6 +27,7 @@ export function memberSettingsOf(
     leaderPriority: config.leaderPriority,
     snapshotCount: config.snapshotCount,
     catchUpEntries: config.snapshotCatchupEntries,
+    catchesUpFromWal: config.snapshotCatchupEntries >= CATCH_UP_ENTRIES_DEFAULT,
     requestBytesMax: config.requestBytesMax,
     quotaBytes: config.quotaBackendBytes ?? Number.POSITIVE_INFINITY,
     strictReconfigCheck: config.strictReconfigCheck,

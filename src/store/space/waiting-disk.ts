@@ -20,6 +20,7 @@ export const waitingDisk = (disk: Disk, space: DiskSpace): Disk => ({
   syncDirectoryAsync: (path, done) => disk.syncDirectoryAsync(path, done),
   read: (path) => disk.read(path),
   readInto: (path, offset, target) => disk.readInto(path, offset, target),
+  readIntoAsync: (path, offset, target, done) => disk.readIntoAsync(path, offset, target, done),
   open: (path, options) => waitingFile(disk.open(path, options), space),
 })
 

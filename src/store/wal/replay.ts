@@ -147,6 +147,23 @@ export function decodeRecord<Value>(decode: (data: Uint8Array) => Value, data: U
   }
 }
 
+/** Decodes an entry record. The entry's data is a view of `data`. Throws WalError. */
+export function decodeEntry(data: Uint8Array): Entry {
+  const entry = decodeRecord((bytes) => Entry.decode(bytes), data)
+  if (isMistypedState(entry)) throw new WalError('BAD_RECORD')
+  return entry
+}
+
+/** Decodes a hard state record. Throws WalError. */
+export function decodeHardState(data: Uint8Array): HardState {
+  // The checksum does not cover the type, so a corrupt type can turn an entry into a hard state.
+  // Most entries are longer than a hard state.
+  if (data.length > STATE_BYTES_MAX) throw new WalError('BAD_RECORD')
+  const state = decodeRecord((bytes) => HardState.decode(bytes), data)
+  if (isImpossibleState(state)) throw new WalError('BAD_RECORD')
+  return state
+}
+
 const isSame = (a: Uint8Array, b: Uint8Array): boolean =>
   a.length === b.length && a.every((byte, at) => byte === b[at])
 
@@ -175,14 +192,10 @@ class ReplayState {
   take(type: number, data: Uint8Array, segment: number): void {
     switch (type) {
       case RECORD_ENTRY:
-        this.#entry(decodeRecord((bytes) => Entry.decode(bytes), data))
+        this.#entry(decodeEntry(data))
         break
       case RECORD_STATE:
-        // The checksum does not cover the type, so a corrupt type can turn an entry into a hard
-        // state. Most entries are longer than a hard state.
-        if (data.length > STATE_BYTES_MAX) throw new WalError('BAD_RECORD')
-        this.#hardState = decodeRecord((bytes) => HardState.decode(bytes), data)
-        if (isImpossibleState(this.#hardState)) throw new WalError('BAD_RECORD')
+        this.#hardState = decodeHardState(data)
         break
       case RECORD_METADATA:
         if (this.#metadata !== undefined && !isSame(this.#metadata, data)) {
@@ -218,9 +231,7 @@ class ReplayState {
    * successors do not follow the snapshot. (etcd keeps them. Its Raft log then ends in too low a
    * term, and its votes could lose committed entries.)
    */
-  #entry(entry: Entry): void {
-    if (isMistypedState(entry)) throw new WalError('BAD_RECORD')
-    const { type, term, index, data } = entry
+  #entry({ type, term, index, data }: Entry): void {
     const at = index - this.#from.index - 1
     this.#lastIndex = index
     const entries = this.#entries

@@ -2,8 +2,11 @@ import type { LogIndex } from '../../base/ids.js'
 import { invariant } from '../../base/invariant.js'
 import type { Disk, DiskFile } from '../../ports/disk.js'
 import type { Log } from '../../ports/log.js'
-import { type SegmentName, segmentsAmong } from './segment-name.js'
+import { type SegmentName, segmentsAmong, segmentsFrom } from './segment-name.js'
 import { WalError, walErrorTexts } from './wal-error.js'
+
+/** A reader can raise the number of segments to this multiple of the limit. */
+const NEEDED_FILES_FACTOR = 2
 
 interface LockedSegment {
   readonly segment: SegmentName
@@ -58,10 +61,18 @@ export class LockedSegments {
 
   /**
    * Removes the oldest released segments while there are more than `filesMax`. Returns their names.
+   * The segments from the entry `neededIndex` on stay, unless they exceed the limit too far.
    */
-  purge(disk: Disk, directory: string, filesMax: number): readonly string[] {
+  purge(
+    disk: Disk,
+    directory: string,
+    filesMax: number,
+    neededIndex?: LogIndex,
+  ): readonly string[] {
     const segments = segmentsAmong(disk.list(directory))
-    const excess = filesMax === 0 ? 0 : Math.max(0, segments.length - filesMax)
+    const needed = neededIndex === undefined ? 0 : (segmentsFrom(segments, neededIndex)?.length ?? 0)
+    const kept = needed <= NEEDED_FILES_FACTOR * filesMax ? Math.max(needed, filesMax) : filesMax
+    const excess = filesMax === 0 ? 0 : Math.max(0, segments.length - kept)
     const oldestLocked = this.#segments[0]?.segment.sequence ?? 0
     const removed = segments.slice(0, excess).filter(({ sequence }) => sequence < oldestLocked)
     for (const { name } of removed) disk.discard(`${directory}/${name}`)

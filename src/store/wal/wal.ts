@@ -17,6 +17,7 @@ import type { WalContents } from './replay.js'
 import type { LockedSegments } from './segment-retention.js'
 import { WalError, walErrorTexts } from './wal-error.js'
 import type { WalDone, WalOptions, WalWrite } from './wal-options.js'
+import { WalReader } from './wal-reader.js'
 
 /** A durable write that takes longer is logged, ms. */
 const EXPECTED_SYNC_MS = 1000
@@ -63,6 +64,8 @@ export interface OpenedWal extends WalContents {
  * A failed write is not retried.
  */
 export class Wal {
+  /** Reads the records that are durable. */
+  readonly reader: WalReader
   readonly #disk: Disk
   readonly #options: WalOptions
   readonly #segmentBytes: number
@@ -74,6 +77,8 @@ export class Wal {
   #completing: Batch | undefined
   /** Offset of the next write in the tail segment. */
   #offset: number
+  /** The end of the durable records in the tail segment. */
+  #durableOffset: number
   /** Used bytes of the previous segment, while the first batch of a new one is written. */
   #fullSegmentBytes = 0
   #preallocator: WalPreallocator
@@ -112,6 +117,11 @@ export class Wal {
     this.#segments = held
     this.#batches = new RecordBatches(this.#segmentBytes, opened)
     this.#offset = offset
+    this.#durableOffset = offset
+    this.reader = new WalReader(options.disk, options.directory, () => ({
+      sequence: held.tail.segment.sequence,
+      offset: this.#durableOffset,
+    }))
     this.#preallocator = this.#createPreallocator(held.tail.file)
   }
 
@@ -184,10 +194,12 @@ export class Wal {
 
   /**
    * Removes the oldest released segments while there are more than `filesMax` (0 keeps all).
-   * Returns their names. Throws DiskError.
+   * Returns their names. Throws DiskError. With `sparesNeeded`, the segments that `reader` needs
+   * stay while there are at most twice `filesMax`.
    */
-  purge(filesMax: number): readonly string[] {
-    return this.#segments.purge(this.#disk, this.#options.directory, filesMax)
+  purge(filesMax: number, sparesNeeded = true): readonly string[] {
+    const neededIndex = sparesNeeded ? this.reader.neededIndex : undefined
+    return this.#segments.purge(this.#disk, this.#options.directory, filesMax, neededIndex)
   }
 
   /** Whether saves are accepted. */
@@ -350,6 +362,7 @@ export class Wal {
   /** Updates the statistics for a durable batch, and makes a new segment the tail. */
   #finish(batch: Batch, file: DiskFile, tookMs: number): void {
     if (batch.startsSegment !== undefined) this.#adoptSegment(batch, file)
+    this.#durableOffset = batch.end
     const bytes = batch.out.position
     this.#bytesWritten += bytes
     this.#batches.onWritten(bytes)

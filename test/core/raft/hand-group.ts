@@ -39,6 +39,10 @@ export class HandGroup {
     return this.#member(id).core
   }
 
+  storage(id: MemberId): MemoryStorage {
+    return this.#member(id).storage
+  }
+
   /** The reads that a member may serve, as `context at index`. */
   reads(id: MemberId): readonly string[] {
     return this.#member(id).reads

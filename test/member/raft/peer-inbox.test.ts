@@ -18,6 +18,7 @@ let log: MemoryLog
 /** The error that the core throws, if set. */
 let failure: Error | undefined
 let world: { runState: RunState; wal: { queuedBytes: number } }
+let parts: PeerInboxOptions
 let inbox: PeerInbox
 beforeEach(() => {
   story = []
@@ -25,7 +26,7 @@ beforeEach(() => {
   failure = undefined
   const member = { id: OTHER, peerUrls: ['http://o'], clientUrls: [], isLearner: false, name: '' }
   const stored = { members: [member], removed: [memberId(9n)], version: undefined }
-  const parts = optionsWith<PeerInboxOptions>({
+  parts = optionsWith<PeerInboxOptions>({
     wal: { queuedBytes: 0 },
     log,
     settings: {},
@@ -92,6 +93,20 @@ test('entries are dropped while too many bytes wait for the disk, other messages
       fields: { 'queued-bytes': WAL_QUEUE_BYTES_MAX + 1 },
     },
   ])
+})
+
+test.each([
+  ['dropped while the unapplied ones fill the memory', 2001, 5, 9, []],
+  ['accepted below that limit', 1000, 5, 9, ['MsgApp', 'follow']],
+  ['accepted if no entry can be applied', 2001, 0, 9, ['MsgApp', 'follow']],
+  ['accepted if they are the newest', 2001, 5, 1, ['MsgApp', 'follow']],
+])('committed entries are %s', (_, payloadBytes, committed, commit, expected) => {
+  Object.assign(parts, { settings: { logBytesMax: 1000 }, storage: { payloadBytes } })
+  Object.assign(parts.node, { committed })
+  Object.assign(parts.loop, { appliedIndex: 0 })
+  const entries = [Entry.create({ index: logIndex(1) })]
+  inbox.deliver(Message.create({ type: 'MsgApp', from: OTHER, entries, commit: logIndex(commit) }))
+  expect(story).toEqual(expected)
 })
 
 test('an unreadable message is dropped, but other errors are rethrown', () => {

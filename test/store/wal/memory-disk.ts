@@ -5,7 +5,7 @@ import type {
   DiskEntry,
   DiskError,
   DiskErrorCode,
-  DiskFile,
+  DiskFile, DiskReadDone,
   DiskUsage,
   LockOutcome,
   OpenOptions,
@@ -133,6 +133,13 @@ export class MemoryDisk implements Disk {
     const part = this.content(path).bytes.subarray(offset, offset + target.length)
     target.set(part)
     return part.length
+  }
+
+  readIntoAsync(path: string, offset: number, target: Uint8Array, done: DiskReadDone): void {
+    queueMicrotask(() => {
+      if (this.files.has(keyOf(path))) done(undefined, this.readInto(path, offset, target))
+      else done(diskError('NOT_FOUND', path), 0)
+    })
   }
 
   open(path: string, { create }: OpenOptions): DiskFile {

@@ -52,6 +52,17 @@ test.each([
   expect(discard).toHaveBeenCalledTimes(count)
 })
 
+test.each([
+  [45, 3],
+  [25, 2],
+  [15, 1],
+  [5, 3],
+])('a reader at entry %i leaves %i segments to purge, within twice the limit', (index, count) => {
+  const { disk, held } = holdAll()
+  held.releaseTo(logIndex(45))
+  expect(held.purge(disk, 'wal', 2, logIndex(index))).toEqual(NAMES.slice(0, count))
+})
+
 test('a closed WAL purges nothing', () => {
   const { disk, held } = holdAll()
   held.close()

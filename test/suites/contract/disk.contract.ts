@@ -77,6 +77,24 @@ export function diskContract(name: string, create: () => DiskUnderTest): void {
     )
 
     test(
+      'an asynchronous read ends at the end of the file, and reports a missing file',
+      onDisk(async ({ disk, root }) => {
+        const file = disk.open(`${root}/a`, DURABLE)
+        file.writeSync(bytesOf('hello'), 0)
+        file.close()
+        const read = (name: string, offset: number, target = bytesOf('...')) =>
+          new Promise((resolve) =>
+            disk.readIntoAsync(`${root}/${name}`, offset, target, (error, count) =>
+              resolve(error?.code ?? `${count} ${textOf(target)}`),
+            ),
+          )
+        const reads = [read('a', 0), read('a', 3), read('a', 9), read('a', 0, bytesOf(''))]
+        expect(await Promise.all(reads)).toEqual(['3 hel', '2 lo.', '0 ...', '0 '])
+        expect(await read('b', 0)).toBe('NOT_FOUND')
+      }),
+    )
+
+    test(
       'gaps, zero-filled ranges and extensions read as zeros',
       onDisk(async ({ disk, root }) => {
         const file = disk.open(`${root}/a`, DURABLE)

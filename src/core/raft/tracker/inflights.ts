@@ -27,6 +27,11 @@ export class Inflights {
     return this.#count
   }
 
+  /** Payload in flight. */
+  get bytes(): number {
+    return this.#bytes
+  }
+
   /** Whether no more may be sent. The last message may have exceeded the byte limit. */
   isFull(): boolean {
     return this.#count >= this.countMax || this.#bytes >= this.bytesMax

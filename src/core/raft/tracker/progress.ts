@@ -14,12 +14,12 @@ import { Inflights } from './inflights.js'
  * - probe: the end of the follower's log is unknown. One MsgApp per heartbeat interval searches for
  *   it.
  * - replicate: entries are streamed optimistically, and `next` runs ahead of `match`.
- * - snapshot: the entries it needs are compacted. A snapshot is in flight and no MsgApp is sent.
+ * - snapshot: the entries it needs are gone. A snapshot is in flight and no MsgApp is sent.
  *
  * Transitions:
  * - probe -> replicate on an accepted append
  * - replicate -> probe on a rejection or a lost connection
- * - probe or replicate -> snapshot when the entries it needs are compacted
+ * - probe or replicate -> snapshot when the entries it needs are gone
  * - snapshot -> probe when the snapshot failed or arrived
  * - snapshot -> replicate when a MsgAppResp shows that the leader's log continues the follower's
  */

@@ -5,7 +5,7 @@ import type {
   DiskEntry,
   DiskError,
   DiskErrorCode,
-  DiskFile,
+  DiskFile, DiskReadDone,
   DiskUsage,
   LockOutcome,
   OpenOptions,
@@ -175,6 +175,8 @@ export class SimulatedDisk implements Disk {
   failsNextWrite = false
   /** After a failed sync, readers may see data that is not durable, until a reboot. */
   isDishonest = false
+  /** Chance that an asynchronous read fails, or returns a flipped bit. */
+  readFaultPerMille = 0
   /** Nothing can grow. */
   isFull = false
   /** The total size of the files, above which none can grow. */
@@ -344,6 +346,20 @@ export class SimulatedDisk implements Disk {
       .subarray(offset, offset + target.length)
     target.set(part)
     return part.length
+  }
+
+  readIntoAsync(path: string, offset: number, target: Uint8Array, done: DiskReadDone): void {
+    let count = 0
+    const read = (): void => {
+      const isFaulty = this.readFaultPerMille > 0 && this.#prng.perMille(this.readFaultPerMille)
+      if (isFaulty) this.#mark('read-fault')
+      if (isFaulty && this.#prng.perMille(300)) throw diskError('IO', path)
+      count = this.readInto(path, offset, target)
+      if (!isFaulty || count === 0) return
+      const at = this.#prng.below(count)
+      target[at] = (target[at] ?? 0) ^ (1 << this.#prng.below(8))
+    }
+    this.#later(read, (failure) => done(failure, count))
   }
 
   #lazyFile(path: string, isDurable: boolean): DiskFile {

@@ -33,6 +33,8 @@ export const WORLD_MARKS = [
   'lost-name',
   'no-space',
   'disk-stall',
+  'read-fault',
+  'version-lowered',
   'stopped-by-disk',
   'clock-periodic',
   'clock-noisy',
