@@ -99,6 +99,8 @@ export function everything(seed: number): SimulationOptions {
     },
     transport: seed % 8 === 3 ? withEverySocketFault(seed) : undefined,
     replication: seed % 8 === 7 ? options.replication : undefined,
+    walCatchUp:
+      seed % 3 === 1 ? { downgradeMs: seed % 2 ? 0 : 10_000, readFaultPerMille: 20 } : undefined,
     cancelMeanMs: seed % 8 === 3 ? 500 : 0,
     disk: hasSlowDisks
       ? { latencyMeanUs: 20_000, stallPerMille: 10 }

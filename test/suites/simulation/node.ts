@@ -47,7 +47,8 @@ import { DiskSpace } from '../../../src/store/space/disk-space.js'
 import { waitingDisk } from '../../../src/store/space/waiting-disk.js'
 import { simulatedDataLossFinder, simulatedLeaderCalls } from './leader-calls.js'
 import type { StartupSteps } from './lifecycle/startup-steps.js'
-import type { SimulationOptions } from './options.js'
+import { LOWER_VERSION, type SimulationOptions } from './options.js'
+import { ClusterVersionSetRequest } from '../../../src/wire/raft-request.js'
 import { DEFAULT_FLAGS, recoverNode } from './recovery.js'
 import { SimulatedPanic, type SimulatedSeam } from './simulated-seam.js'
 import { createSimulatedTransport } from './transport/simulated-transport.js'
@@ -224,6 +225,7 @@ export class SimulatedNode implements Host {
     const complete = (delayUs: number, task: () => void): void => delays.complete(delayUs, task)
     const rules = world.prng.fork(`disk-rules/${place}`).perMille(500) ? 'windows' : 'posix'
     this.disk = new SimulatedDisk({ latencyUs, complete }, diskPrng, rules)
+    this.disk.readFaultPerMille = options.walCatchUp?.readFaultPerMille ?? 0
     const enginePrng = world.prng.fork(`engine/${place}`)
     const threadPrng = world.prng.fork(`engine-thread/${place}`)
     this.engines = new SimulatedEngines(
@@ -414,8 +416,21 @@ export class SimulatedNode implements Host {
         this.#every(SCRUB_INTERVAL_MS, () => member.isServing && member.backend.scrubSome())
       }
       this.#compactUnderPressure(member)
+      this.#downgradeRepeatedly(member)
       if (this.#losesDisks) this.#publishAfterRead(member)
       else this.#publish(member)
+    })
+  }
+
+  #downgradeRepeatedly(member: Member): void {
+    const intervalMs = this.#context.options.walCatchUp?.downgradeMs ?? 0
+    if (intervalMs === 0) return
+    const request = ClusterVersionSetRequest.encode({ ver: LOWER_VERSION })
+    this.#every(intervalMs, () => {
+      const isDue = this.#context.world.nowUs < this.#context.options.safetySeconds * 1_000_000
+      const isHigher = member.membership.version?.minor === 7
+      if (isDue && isHigher && member.isLeader)
+        member.propose('clusterVersionSet', request, () => undefined)
     })
   }
 
@@ -604,6 +619,7 @@ export class SimulatedNode implements Host {
       electionTimeoutMs,
       snapshotCount: drawn.snapshotCount,
       catchUpEntries: drawn.catchUpEntries,
+      catchesUpFromWal: options.walCatchUp !== undefined,
       cutSlackEntries: drawn.cutSlackEntries,
       requestBytesMax: 1_572_864,
       quotaBytes: options.world.quotaBytes || Number.POSITIVE_INFINITY,

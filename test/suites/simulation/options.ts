@@ -47,6 +47,8 @@ export interface SimulationOptions {
   readonly transport?: TransportOptions | undefined
   /** Absent = the defaults. */
   readonly replication?: ReplicationOptions | undefined
+  /** Absent = a follower that needs entries which are not in memory gets a snapshot. */
+  readonly walCatchUp?: WalCatchUpOptions | undefined
   readonly disk: { readonly latencyMeanUs: number; readonly stallPerMille: number }
   readonly clocks: { readonly driftPpmMax: number; readonly creepUs: number }
   readonly member: {
@@ -90,6 +92,16 @@ export interface LockOptions {
   /** Mean interval between graceful shutdowns; 0 = none. */
   readonly stopMeanMs: number
 }
+
+export interface WalCatchUpOptions {
+  /** Interval at which the leader lowers the cluster version, which then rises again; 0 = never. */
+  readonly downgradeMs: number
+  /** Chance that a read of the WAL for a follower fails, or returns corrupt data. */
+  readonly readFaultPerMille: number
+}
+
+/** The cluster version after a simulated downgrade. */
+export const LOWER_VERSION = '3.6.0'
 
 export interface PressureOptions {
   readonly retentionMs: number
@@ -306,9 +318,18 @@ export function swarm(seed: number): SimulationOptions {
     autoRepair: new Prng(seed).fork('auto-repair').perMille(AUTO_REPAIR_PER_MILLE),
     leaderPriorities: drawPriorities(new Prng(seed).fork('leader-priorities'), options.memberCount),
     pressureCompaction: drawPressure(new Prng(seed).fork('pressure-compaction')),
+    walCatchUp: drawWalCatchUp(new Prng(seed).fork('wal-catch-up')),
     world: drawWorld(new Prng(seed).fork('world')),
     faults: { ...options.faults, ...later },
   }
+}
+
+/** Chance that the leaders of a run send entries from their WAL. The others send more snapshots. */
+const WAL_CATCH_UP_PER_MILLE = 500
+
+function drawWalCatchUp(prng: Prng): WalCatchUpOptions | undefined {
+  if (!prng.perMille(WAL_CATCH_UP_PER_MILLE)) return undefined
+  return { downgradeMs: prng.pick([0, 0, 15_000]), readFaultPerMille: prng.pick([0, 0, 5, 100]) }
 }
 
 /** Chance that the members of a run compact under pressure. */

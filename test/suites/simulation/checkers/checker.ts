@@ -35,6 +35,8 @@ export interface Checker {
   onMember?(place: SimulatedNode, member: Member): void
   /** A message leaves a process, whether or not it arrives. */
   onSent?(from: SimulatedNode, message: Message): void
+  /** A leader's core takes entries that were read from the WAL, in order to send them. */
+  onReadFromWal?(leader: SimulatedNode, entries: readonly Entry[]): void
   /** A leader begins to send a snapshot. */
   onSnapshotSent?(from: SimulatedNode, message: Message): void
   /** A chunk of a snapshot's body is sent, in order. All chunks have the same message. */
@@ -69,6 +71,7 @@ export class Observer {
       onReadIndex: this.#who('onReadIndex'),
       onMember: this.#who('onMember'),
       onSent: this.#who('onSent'),
+      onReadFromWal: this.#who('onReadFromWal'),
       onSnapshotSent: this.#who('onSnapshotSent'),
       onSnapshotChunk: this.#who('onSnapshotChunk'),
       onCommitted: this.#who('onCommitted'),
@@ -99,6 +102,16 @@ export class Observer {
       core.readIndex = (context) => {
         for (const checker of this.#told.onReadIndex) checker.onReadIndex(place, context)
         readIndex(context)
+      }
+      const useCompactedLog = core.useCompactedLog.bind(core)
+      core.useCompactedLog = (log) => {
+        const entriesAfter = log.entriesAfter.bind(log)
+        log.entriesAfter = (...request) => {
+          const entries = entriesAfter(...request)
+          for (const checker of this.#told.onReadFromWal) checker.onReadFromWal(place, entries)
+          return entries
+        }
+        useCompactedLog(log)
       }
       return core
     },

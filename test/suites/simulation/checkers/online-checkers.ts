@@ -7,6 +7,7 @@ import type { CommitHistory } from './commit-history.js'
 import { Compactions } from './compaction.js'
 import { Durability } from './durability.js'
 import { Election } from './election.js'
+import { EntriesFromWal } from './entries-from-wal.js'
 import { EqualState } from './equal-state.js'
 import { HardStates } from './hard-state.js'
 import { LeaseEnds } from './lease-end.js'
@@ -44,6 +45,7 @@ export function onlineCheckers(
     new SnapshotBodies(world),
     new AtMostOnce(world),
     new CatchUp(world),
+    new EntriesFromWal(world, commits),
     new QueueBounds(world),
   ]
 }

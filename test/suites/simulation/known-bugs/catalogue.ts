@@ -1,4 +1,5 @@
 import { AUTH_BUGS } from './auth-bugs.js'
+import { CATCH_UP_BUGS } from './catch-up-bugs.js'
 import { CONSENSUS_BUGS } from './consensus-bugs.js'
 import { DAMAGE_BUGS } from './damage-bugs.js'
 import { DURABILITY_BUGS } from './durability-bugs.js'
@@ -32,4 +33,5 @@ export const KNOWN_BUGS: readonly KnownBug[] = [
   ...AUTH_BUGS,
   ...DAMAGE_BUGS,
   ...SEGMENT_BUGS,
+  ...CATCH_UP_BUGS,
 ]
