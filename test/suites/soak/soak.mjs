@@ -94,6 +94,8 @@ const cluster = await startCluster(OURS, 3, {
   flags: [
     ...['--max-wals=2', '--max-snapshots=2', `--backup-dir=${backups}`, '--backup-retention=2'],
     ...[`--backup-interval=${BACKUP_MS}ms`, '--backup-log-interval=10s', '--enable-v2=true'],
+    // Below the default, so that m1 gets snapshots instead of entries from the leader's WAL.
+    '--snapshot-catchup-entries=4999',
   ],
 })
 const { members } = cluster

@@ -1,7 +1,7 @@
 // Goal: a leader of either kind catches up a lagging member of the other kind by snapshot. Method:
 // one member is down until the leader has compacted the entries that it needs; after its restart it
 // must have the same keys, users and v2 store. etcd keeps 5,000 entries, and ours as many as its
-// flag says.
+// flag says. Without that flag, ours sends the entries from its WAL instead.
 import { afterEach, expect, test } from 'vitest'
 import { sampled } from '../../../support/sampled.js'
 import { V3Client } from '../support/clients/v3-client.js'
@@ -82,6 +82,33 @@ describeWith(
       await current.ctl(['put', 'after', 'the snapshot'], { at: last })
       expect((await current.hashes()).size).toBe(1)
     }
+
+    test.each<MemberKind>([
+      'etcd-3.7',
+      ...onlyLong<MemberKind>('ours', 'etcd', 'etcd-3.5', 'etcd-3.6'),
+    ])('ours catches up %s from its WAL', async (kind) => {
+      const current = await Cluster.start({ name: 'from-wal', kinds: ['ours', 'ours', kind] })
+      cluster = current
+      const [first, , last] = current.members
+      if (first === undefined || last === undefined) throw new Error('no members')
+      await current.moveLeader(first)
+      await until('the cluster has its version', async () => {
+        const versions = await (await fetch(`${last.clientUrl}/version`)).text()
+        return /"etcdcluster":"3\.[4-9]/.test(versions)
+      })
+      // The backend must be larger than the missed entries.
+      const client = new V3Client(first.clientUrl)
+      await client.put('large', 'x'.repeat(1_000_000), 30_000)
+      client.close()
+      await current.ctl(['put', 'before', 'x'], { at: last })
+      await last.kill()
+      await write(first, 6000)
+      last.start()
+      await current.healthy(60_000)
+      expect((await current.hashes()).size).toBe(1)
+      expect(first.log()).toContain('reading the WAL for a lagging follower')
+      expect(last.log()).not.toMatch(/applied snapshot|received and saved database snapshot/)
+    })
 
     test.each<MemberKind>([
       ...sampled(['etcd', 'etcd-3.7']),
