@@ -34,13 +34,13 @@ export class Member {
     return this.#child.pid
   }
 
-  get #isRunning() {
+  get isRunning() {
     return this.#child?.exitCode === null && this.#child.signalCode === null
   }
 
   /** Resident anonymous memory in bytes, or 0 if the member is not running. */
   get anonymousBytes() {
-    return this.#isRunning ? anonymousBytes(this.pid) : 0
+    return this.isRunning ? anonymousBytes(this.pid) : 0
   }
 
   start(members, state = 'new') {
@@ -74,7 +74,7 @@ export class Member {
   async waitUntil(condition, check) {
     const deadlineMs = performance.now() + WAIT_MS_MAX
     while (!(await check().catch(() => false))) {
-      if (!this.#isRunning) throw new Error(`${this.name} exited before it was ${condition}`)
+      if (!this.isRunning) throw new Error(`${this.name} exited before it was ${condition}`)
       if (performance.now() > deadlineMs)
         throw new Error(`${this.name} was not ${condition} within ${WAIT_MS_MAX / 1000} s`)
       await sleep(POLL_MS)
@@ -92,9 +92,9 @@ export class Member {
     })
   }
 
-  async kill() {
-    if (!this.#isRunning) return
-    this.#child.kill('SIGKILL')
+  async kill(signal = 'SIGKILL') {
+    if (!this.isRunning) return
+    this.#child.kill(signal)
     await once(this.#child, 'exit')
   }
 

@@ -8,7 +8,7 @@ export const options = parseCommandLine({
   positionals: {
     scenarios: {
       type: 'string',
-      choices: ['sizes', 'list-large', 'list-stalled', 'list-latency', 'store', 'scale'],
+      choices: ['sizes', 'list-large', 'list-stalled', 'list-latency', 'store', 'return', 'scale'],
       default: ['sizes', 'list-large', 'list-stalled', 'list-latency', 'store'],
       describe: 'the scenarios to run, each on a new cluster',
     },
@@ -16,6 +16,7 @@ export const options = parseCommandLine({
   options: {
     rounds: { type: 'number', default: 3, describe: 'runs of each server; reports the medians' },
     gigabytes: { type: 'number', default: 8, describe: 'data in the scale scenario, half history' },
+    'return-gigabytes': { type: 'number', default: 1, describe: 'data in the return scenario' },
     objects: { type: 'number', default: 60_000, describe: 'objects in the store scenario' },
     'put-mebibytes': { type: 'number', default: 200, describe: 'data for each value size' },
     members: { type: 'number', default: 1, choices: [1, 3], describe: 'members of the cluster' },

@@ -6,7 +6,7 @@ import { comparisonCells, printTable } from '../lib/medians.mjs'
 import { scratchFile } from '../lib/scratch.mjs'
 import { OURS, PEER } from '../lib/servers.mjs'
 import { options } from './options.mjs'
-import { ScenarioRun, valueBytesOf } from './scenario-run.mjs'
+import { memberCountOf, ScenarioRun, valueBytesOf } from './scenario-run.mjs'
 
 /** Disk space of a member for its WAL and snapshot files. */
 const WAL_BYTES = 1e9
@@ -23,7 +23,8 @@ function fail(message) {
  * needs a whole copy, and etcd's pages are not full.
  */
 function diskBytesOf(scenario) {
-  const copies = options.members + (scenario === 'scale' && options.catchUp ? 1 : 0.5)
+  const isCopied = scenario === 'return' || (scenario === 'scale' && options.catchUp)
+  const copies = memberCountOf(scenario) + (isCopied ? 1 : 0.5)
   return copies * (valueBytesOf(scenario) * (options.etcd ? 1.5 : 1.05) + WAL_BYTES)
 }
 

@@ -5,6 +5,7 @@ import { existsSync } from 'node:fs'
 import { createInterface } from 'node:readline'
 import { Member } from './member.mjs'
 import { options } from './options.mjs'
+import { measureReturn } from './returning-member.mjs'
 import { STALLED_LISTS, stalledListBytes } from './stalled-lists.mjs'
 
 /** The mean value size of the objects in load/workloads.go. */
@@ -19,8 +20,12 @@ export const valueBytesOf = (scenario) =>
     'list-stalled': 10_000_000,
     'list-latency': 10_000_000,
     store: 1.5 * options.objects * OBJECT_BYTES,
+    return: options.returnGigabytes * 1e9,
     scale: options.gigabytes * 1e9,
   })[scenario]
+
+/** A follower can be down only in a cluster of three. */
+export const memberCountOf = (scenario) => (scenario === 'return' ? 3 : options.members)
 
 /** The stat file of the block device that holds `directory`, or '' if it is not to be used. */
 function deviceStatOf(directory) {
@@ -69,10 +74,11 @@ export class ScenarioRun {
   }
 
   async #runSteps() {
-    while (this.#members.length < options.members) await this.#createMember()
+    while (this.#members.length < memberCountOf(this.#scenario)) await this.#createMember()
     for (const member of this.#members) member.start(this.#members)
     for (const member of this.#members) await member.waitUntilHealthy()
     await this.#members[0].checkTlsParameters()
+    if (this.#scenario === 'return') return this.#returnFollower()
     if (this.#scenario === 'scale') {
       await this.#load('scale-fill')
       await this.#restart()
@@ -94,7 +100,7 @@ export class ScenarioRun {
   }
 
   async #createMember() {
-    const settings = { directory: this.#directory, isTls: options.tls }
+    const settings = { directory: this.#directory, isTls: options.tls && this.#scenario !== 'return' }
     this.#members.push(await Member.create(this.#kind, `m${this.#members.length}`, settings))
     return this.#members.at(-1)
   }
@@ -112,7 +118,7 @@ export class ScenarioRun {
   }
 
   async #leader() {
-    for (const member of this.#members) {
+    for (const member of this.#members.filter(({ isRunning }) => isRunning)) {
       const { header, leader } = await member.call('maintenance/status')
       if (header.member_id === leader) return member
     }
@@ -120,8 +126,13 @@ export class ScenarioRun {
   }
 
   async #load(workload) {
-    const isScale = this.#scenario === 'scale'
-    const objects = isScale ? valueBytesOf('scale') / 2 / OBJECT_BYTES : options.objects
+    await (await this.#startLoad(workload)).ended
+  }
+
+  /** `ready` resolves at the workload's first line, and `stop` closes its standard input. */
+  async #startLoad(workload) {
+    const liveBytes = { scale: valueBytesOf('scale') / 2, return: valueBytesOf('return') }
+    const objects = liveBytes[this.#scenario] / OBJECT_BYTES || options.objects
     const words = [
       `-endpoint=${(await this.#leader()).loadUrl}`,
       `-pids=${this.#members.map(({ pid }) => pid)}`,
@@ -130,10 +141,32 @@ export class ScenarioRun {
       `-put-bytes=${Math.round(options.putMebibytes * 2 ** 20)}`,
       workload,
     ]
-    const child = spawn(this.#generator, words, { stdio: ['ignore', 'pipe', 'inherit'] })
-    createInterface(child.stdout).on('line', (line) => this.#report(JSON.parse(line)))
-    const [code, signal] = await once(child, 'close')
-    if (code !== 0) throw new Error(`the workload ${workload} exited with ${signal ?? code}`)
+    const child = spawn(this.#generator, words, { stdio: ['pipe', 'pipe', 'inherit'] })
+    const lines = createInterface(child.stdout)
+    lines.on('line', (line) => line !== '' && this.#report(JSON.parse(line)))
+    const ended = once(child, 'close').then(([code, signal]) => {
+      if (code !== 0) throw new Error(`the workload ${workload} exited with ${signal ?? code}`)
+    })
+    const ready = Promise.race([once(lines, 'line'), ended.catch(() => undefined)])
+    return { ready, ended, stop: () => child.stdin.end() }
+  }
+
+  async #returnFollower() {
+    await this.#load('return-fill')
+    const results = await measureReturn({
+      members: this.#members,
+      leader: await this.#leader(),
+      missWrites: () => this.#load('return-missed'),
+      startLoad: async () => {
+        const { ready, ended, stop } = await this.#startLoad('return-steady')
+        await ready
+        return () => {
+          stop()
+          return ended
+        }
+      },
+    })
+    for (const result of results) this.#report(result)
   }
 
   async #restart() {

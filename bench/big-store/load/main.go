@@ -34,6 +34,9 @@ var workloads = map[string]func(*v3.Client){
 	"scale-fill":    fillWithHistory,
 	"scale-save":    saveSnapshot,
 	"scale-reclaim": reclaimHistory,
+	"return-fill":   fill,
+	"return-missed": putMissed,
+	"return-steady": putSteadily,
 }
 
 func must[T any](value T, err error) T {
