@@ -28,6 +28,8 @@ import { until, untilReady } from '../support/until.js'
 /** The cluster version once it has only our members. */
 const OWN_VERSION = `${API_VERSION}.0`
 const SNAPSHOTS = ['--snapshot-count', '30']
+/** A lagging member gets a snapshot instead of the entries in the leader's WAL. */
+const NO_WAL_CATCH_UP = ['--snapshot-catchup-entries=4999']
 /** Writes to a member of ours after the change: more than a snapshot's worth. */
 const LATER = 70
 
@@ -65,7 +67,7 @@ describeWith(['daemon', 'etcd', 'etcdctl', 'etcd-2.3', 'etcdctl-2.3'], 'data of 
   function heirOf(member: MemberProcess, kind: MemberKind, onCopy = false): MemberProcess {
     const copy = join(directory, `${member.name}-${kind}`)
     if (onCopy) cpSync(member.dataDir, join(copy, 'data'), { recursive: true })
-    const flags = kind === 'etcd' ? ['--enable-v2'] : []
+    const flags = kind === 'etcd' ? ['--enable-v2'] : kind === 'ours' ? NO_WAL_CATCH_UP : []
     const place = onCopy ? { directory: copy } : {}
     const heir = new MemberProcess({ ...member.options, ...place, kind, flags })
     members.push(heir)
