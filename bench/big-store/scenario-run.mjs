@@ -100,7 +100,10 @@ export class ScenarioRun {
   }
 
   async #createMember() {
-    const settings = { directory: this.#directory, isTls: options.tls && this.#scenario !== 'return' }
+    const settings = {
+      directory: this.#directory,
+      isTls: options.tls && this.#scenario !== 'return',
+    }
     this.#members.push(await Member.create(this.#kind, `m${this.#members.length}`, settings))
     return this.#members.at(-1)
   }
