@@ -226,7 +226,16 @@ export function assembleMember(options: MemberOptions): MemberParts {
   })
 
   const { walReader } = options
-  const catchUp = new WalCatchUp({ log, node, settings, storage, walReader, current, runState, loop })
+  const catchUp = new WalCatchUp({
+    log,
+    node,
+    settings,
+    storage,
+    walReader,
+    current,
+    runState,
+    loop,
+  })
   if (settings.catchesUpFromWal) node.useCompactedLog(catchUp)
 
   // Snapshots and the backend.

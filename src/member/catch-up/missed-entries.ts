@@ -159,7 +159,8 @@ export class MissedEntries {
       this.#cursor = { position: result.next, indexMax }
       this.#batch = batch
       this.#isAtEnd = result.isAtEnd
-      for (const { index, data } of batch) if (index > this.#countedIndex) this.#bytes += data.length
+      for (const { index, data } of batch)
+        if (index > this.#countedIndex) this.#bytes += data.length
       this.#countedIndex = logIndex(Math.max(this.#countedIndex, first + batch.length - 1))
       // Under a load that the follower cannot outrun, the entries would never end.
       done(this.#isTooLarge ? TOO_LARGE : undefined)

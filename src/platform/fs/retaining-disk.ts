@@ -4,7 +4,8 @@ import type {
   Disk,
   DiskDone,
   DiskEntry,
-  DiskFile, DiskReadDone,
+  DiskFile,
+  DiskReadDone,
   DiskUsage,
   OpenOptions,
 } from '../../ports/disk.js'

@@ -70,7 +70,8 @@ export class LockedSegments {
     neededIndex?: LogIndex,
   ): readonly string[] {
     const segments = segmentsAmong(disk.list(directory))
-    const needed = neededIndex === undefined ? 0 : (segmentsFrom(segments, neededIndex)?.length ?? 0)
+    const needed =
+      neededIndex === undefined ? 0 : (segmentsFrom(segments, neededIndex)?.length ?? 0)
     const kept = needed <= NEEDED_FILES_FACTOR * filesMax ? Math.max(needed, filesMax) : filesMax
     const excess = filesMax === 0 ? 0 : Math.max(0, segments.length - kept)
     const oldestLocked = this.#segments[0]?.segment.sequence ?? 0

@@ -11,7 +11,8 @@ const ENTRIES = Array.from({ length: 9 }, (_, at) => entryAt(at + 1, 'x'.repeat(
 
 async function filledWal() {
   const { wal, disk } = createWal({ segmentBytes: 256 })
-  for (const entry of ENTRIES) await saved(wal, { entries: [entry], hardState: stateOf(entry.index) })
+  for (const entry of ENTRIES)
+    await saved(wal, { entries: [entry], hardState: stateOf(entry.index) })
   return { wal, disk }
 }
 
