@@ -100,7 +100,7 @@ export class MissedEntries {
   }
 
   #scan(buffer: Uint8Array, done: (problem: string | undefined) => void): void {
-    const { after, reader, term } = this.#options
+    const { after, reader } = this.#options
     const terms = this.#terms
     let { indexMax } = this.#cursor
     const onEntry = (entry: Entry): void => {
@@ -111,19 +111,25 @@ export class MissedEntries {
     }
     this.#bookmarks.push(this.#cursor)
     const onSnapshot = terms.addSnapshot.bind(terms)
-    reader.read(this.#cursor.position, buffer, { onEntry, onSnapshot }, (result) => {
-      if (result.kind === 'failed') return done(result.reason)
-      this.#cursor = { position: result.next, indexMax }
-      if (this.#isTooLarge) return done(TOO_LARGE)
-      if (terms.count > TERMS_MAX) return done('the follower has missed too many elections')
-      if (!result.isAtEnd) return done(undefined)
-      const isComplete = terms.termAt(logIndex(indexMax)) === term
-      if (!isComplete || terms.termAt(after) === undefined) return done(NOT_IN_WAL)
-      this.#scanBuffer = undefined
-      this.#bytes = 0
-      this.#seek(after)
-      done(undefined)
-    })
+    reader.read(this.#cursor.position, buffer, { onEntry, onSnapshot }, (result) =>
+      done(this.#onScanned(result, indexMax)),
+    )
+  }
+
+  #onScanned(result: ReadResult, indexMax: number): string | undefined {
+    const { after, term } = this.#options
+    const terms = this.#terms
+    if (result.kind === 'failed') return result.reason
+    this.#cursor = { position: result.next, indexMax }
+    if (this.#isTooLarge) return TOO_LARGE
+    if (terms.count > TERMS_MAX) return 'the follower has missed too many elections'
+    if (!result.isAtEnd) return undefined
+    const isComplete = terms.termAt(logIndex(indexMax)) === term
+    if (!isComplete || terms.termAt(after) === undefined) return NOT_IN_WAL
+    this.#scanBuffer = undefined
+    this.#bytes = 0
+    this.#seek(after)
+    return undefined
   }
 
   #seek(index: LogIndex): void {
@@ -151,10 +157,10 @@ export class MissedEntries {
       else if (entry.index === wanted) batch.push(entry)
       else hasGap = true
     }
-    const onRead = (result: ReadResult): void => {
-      if (seekCount !== this.#seekCount) return done(undefined)
-      if (result.kind === 'failed') return done(result.reason)
-      if (hasGap) return done(NOT_IN_WAL)
+    const onRead = (result: ReadResult): string | undefined => {
+      if (seekCount !== this.#seekCount) return undefined
+      if (result.kind === 'failed') return result.reason
+      if (hasGap) return NOT_IN_WAL
       if (from.indexMax > (this.#bookmarks.at(-1)?.indexMax ?? 0)) this.#bookmarks.push(from)
       this.#cursor = { position: result.next, indexMax }
       this.#batch = batch
@@ -163,10 +169,12 @@ export class MissedEntries {
         if (index > this.#countedIndex) this.#bytes += data.length
       this.#countedIndex = logIndex(Math.max(this.#countedIndex, first + batch.length - 1))
       // Under a load that the follower cannot outrun, the entries would never end.
-      done(this.#isTooLarge ? TOO_LARGE : undefined)
+      return this.#isTooLarge ? TOO_LARGE : undefined
     }
     // The entries are views of the buffer, so each batch needs its own.
-    this.#options.reader.read(from.position, readBuffer(), { onEntry }, onRead)
+    this.#options.reader.read(from.position, readBuffer(), { onEntry }, (result) =>
+      done(onRead(result)),
+    )
   }
 
   get #isTooLarge(): boolean {

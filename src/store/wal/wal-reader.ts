@@ -111,6 +111,8 @@ export class WalReader {
   }
 
   #after({ segment: previous, crc }: RecordPosition): RecordPosition {
+    // Without a checksum, the next segment could not show that this one has ended early.
+    if (crc === 0) throw new WalError('TORN')
     const segment = this.#segments().find(({ sequence }) => sequence === previous.sequence + 1)
     if (segment === undefined) throw new WalError('FILE_NOT_FOUND')
     return { segment, offset: 0, crc, bytesMin: FRAME_HEADER_BYTES }
