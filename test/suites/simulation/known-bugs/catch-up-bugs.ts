@@ -1,13 +1,19 @@
-import { logIndex } from '../../../../src/base/ids.js'
+import { logIndex, type MemberId } from '../../../../src/base/ids.js'
 import type { LogPosition } from '../../../../src/core/raft/log-position.js'
 import { LogTerms } from '../../../../src/member/catch-up/log-terms.js'
+import type { NodeAdapter, SimulatedNode } from '../node.js'
 import type { SimulationOptions } from '../options.js'
 import type { KnownBug } from './known-bug.js'
-import { PARTITIONS, replaced, shaped } from './tools.js'
+import { changingReady, PARTITIONS, replaced, shaped } from './tools.js'
+
+/** The cluster version is set within this many entries. */
+const FIRST_WRITES = 30
+/** The duration of the faults. */
+const LAG_MS_MAX = 25_000
 
 /** Five members take turns at falling behind and at leading, and the WAL keeps much. */
 const lagging =
-  (downgradeMs: number, readFaultPerMille: number) =>
+  (downgradeMs: number) =>
   (options: SimulationOptions): SimulationOptions => ({
     ...shaped(
       { ...PARTITIONS, 'move-leader': 4 },
@@ -15,25 +21,50 @@ const lagging =
       { catchUpEntries: 1, cutSlackEntries: 1, walSegmentBytes: 131_072, walFilesMax: 5 },
     )(options),
     memberCount: 5,
-    walCatchUp: { downgradeMs, readFaultPerMille },
+    walCatchUp: { downgradeMs, readFaultPerMille: 0 },
   })
+
+/** The first follower that falls behind waits for a leader that has received a snapshot since. */
+function oneLagsLong(): NodeAdapter {
+  let laggard: MemberId | undefined
+  const snapshotIndexes = new Map<SimulatedNode, number>()
+  const noting = changingReady((ready, place) => {
+    if (ready.snapshot !== undefined) snapshotIndexes.set(place, ready.snapshot.metadata.index)
+    return ready
+  })
+  return {
+    node: (place, node) => {
+      const untilMs = place.nowMs() + LAG_MS_MAX
+      const useCompactedLog = node.useCompactedLog.bind(node)
+      node.useCompactedLog = (log) => {
+        const term = log.term.bind(log)
+        log.term = (follower, index) => {
+          if (index > FIRST_WRITES) laggard ??= follower
+          if (follower !== laggard) return 'unavailable'
+          const waits = (snapshotIndexes.get(place) ?? 0) <= index && place.nowMs() < untilMs
+          return waits ? 'pending' : term(follower, index)
+        }
+        useCompactedLog(log)
+      }
+      return noting.node?.(place, node) ?? node
+    },
+  }
+}
 
 /** Bugs of a leader that sends entries from its WAL. */
 export const CATCH_UP_BUGS: readonly KnownBug[] = [
   {
     name: 'overwritten entries are sent from the WAL',
     foundBy: ['overwritten-entry'],
-    shape: lagging(0, 0),
+    shape: lagging(0),
     install: () => replaced(LogTerms.prototype, 'has', () => () => true),
   },
   {
     name: 'entries before an installed snapshot are sent from the WAL',
     foundBy: ['replaced-entry'],
-    // Failed reads cause the snapshots, and short reads end before the gap that a snapshot leaves.
-    shape: (options) => ({
-      ...lagging(0, 5)(options),
-      thresholds: { 'wal/read-window-bytes': 512 },
-    }),
+    // Short reads end before the gap that a snapshot leaves.
+    shape: (options) => ({ ...lagging(0)(options), thresholds: { 'wal/read-window-bytes': 512 } }),
+    create: oneLagsLong,
     install: () => {
       const lastEntries = new WeakMap<LogTerms, LogPosition>()
       const undoSnapshots = replaced(LogTerms.prototype, 'addSnapshot', () => () => undefined)
@@ -56,7 +87,7 @@ export const CATCH_UP_BUGS: readonly KnownBug[] = [
   {
     name: 'entries before a downgrade are sent from the WAL',
     foundBy: ['hidden-entry'],
-    shape: lagging(3000, 0),
+    shape: lagging(3000),
     install: () =>
       replaced(LogTerms.prototype, 'restartAt', (restartAt) => {
         return function (this: LogTerms, position): void {
