@@ -124,7 +124,9 @@ export const featuresFlags = [
     since: '3.6',
     goType: 'uint64',
     older: ['experimental-snapshot-catchup-entries', 'experimental-snapshot-catch-up-entries'],
-    help: 'Number of Raft log entries to keep in memory for lagging followers. Older entries are read from the WAL, unless this is below 5000.',
+    help:
+      'Number of Raft log entries to keep in memory for lagging followers. Older entries are ' +
+      'sent from the WAL, unless this is below 5000.',
   },
   {
     name: 'backup-dir',

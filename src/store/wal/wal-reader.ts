@@ -56,7 +56,7 @@ export class WalReader {
   readonly #disk: Disk
   readonly #directory: string
   readonly #end: () => WalEnd
-  /** The first entry that is still to be read, if any. A purge spares its segment, within limits. */
+  /** The first entry that is still to be read, if any. A purge may spare its segment. */
   neededIndex: LogIndex | undefined
 
   constructor(disk: Disk, directory: string, end: () => WalEnd) {

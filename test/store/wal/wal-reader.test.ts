@@ -7,12 +7,14 @@ import type { ReadResult } from '../../../src/store/wal/wal-reader.js'
 import type { Entry } from '../../../src/wire/raftpb.js'
 import { createWal, DIRECTORY, entryAt, saved, shown, stateOf } from './wal-under-test.js'
 
+/** As large as a real member id, which tells a hard state with a corrupt type from an entry. */
+const VOTE = 0x8e9e05c52164694dn
 const ENTRIES = Array.from({ length: 9 }, (_, at) => entryAt(at + 1, 'x'.repeat(at * at)))
 
 async function filledWal() {
   const { wal, disk } = createWal({ segmentBytes: 256 })
   for (const entry of ENTRIES)
-    await saved(wal, { entries: [entry], hardState: stateOf(entry.index) })
+    await saved(wal, { entries: [entry], hardState: stateOf(entry.index, 1, VOTE) })
   return { wal, disk }
 }
 
