@@ -383,7 +383,7 @@ export interface EtcdSettings {
   /** Interval between checks for the completion of a downgrade. Default `5s`. */
   readonly downgradeCheckTime?: number | string | undefined
   /**
-   * Number of Raft log entries to keep in memory for lagging followers. Older entries are sent from the WAL, unless this is below 5000.
+   * Raft log entries kept in memory for lagging followers. Below 5000: no WAL catch-up.
    * Default `5000`.
    */
   readonly snapshotCatchupEntries?: number | undefined

@@ -124,9 +124,7 @@ export const featuresFlags = [
     since: '3.6',
     goType: 'uint64',
     older: ['experimental-snapshot-catchup-entries', 'experimental-snapshot-catch-up-entries'],
-    help:
-      'Number of Raft log entries to keep in memory for lagging followers. Older entries are ' +
-      'sent from the WAL, unless this is below 5000.',
+    help: 'Raft log entries kept in memory for lagging followers. Below 5000: no WAL catch-up.',
   },
   {
     name: 'backup-dir',
