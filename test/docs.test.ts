@@ -86,6 +86,7 @@ const OF_OTHER_PROGRAMS = new Set([
   ],
   // npm run sim, npm run bench:store, npm run bench:failures
   ...['general', 'lifecycle', 'members', 'gigabytes', 'no-etcd', 'shared-disk', 'parallel'],
+  'return-gigabytes',
   ...['baseline', 'clients', 'periods', 'rate', 'seconds', 'one-port', 'passes', 'threads'],
   // npm run bench:features
   ...['report', 'save', 'seed', 'size'],
