@@ -34,8 +34,6 @@ const OF_OTHER_PROGRAMS = new Set([
   'invocation-count-for-maglev',
   'minimum-invocations-after-ic-update',
   'no-allocation-site-pretenuring',
-  'no-maglev',
-  'optimize-for-size',
   'no-concurrent-array-buffer-sweeping',
   'external-memory-accounted-in-global-limit',
   'interrupt-budget',

@@ -9,7 +9,7 @@ import {
   SUGGESTED_PRESSURE_FLAG,
 } from './pressure-compaction.js'
 
-const what = 'Memory use is near the limit, so writes that add data fail with "too many requests".'
+const what = 'Short of memory, so writes that add data fail with "too many requests".'
 const raiseLimit =
   'raise the memory limit (of the container, --memory-limit, and --max-old-space-size if it is ' +
   'set), and restart one member at a time if writes still fail; --memory-limit counts bytes ' +

@@ -1,5 +1,5 @@
 // Goal: doctor and the console report the members that reject writes for lack of memory. Method:
-// the metrics that members publish, with and without memory pressure.
+// the metrics that members publish, with and without a shortage of memory.
 import { expect, test } from 'vitest'
 import { Metrics } from '../../src/api/ops/metrics.js'
 import { diagnosticMetrics } from '../../src/api/v3/overview/diagnostic-metrics.js'

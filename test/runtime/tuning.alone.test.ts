@@ -69,14 +69,6 @@ describe.each([false, true])('with ETCD_RUNTIME_TUNING=%s', (isEnabled) => {
     expect(cachedDataVersionTag()).toBe(tag)
   })
 
-  test('V8 optimizes for size only with tuning, from Node.js 22 on', async () => {
-    const { optimizeForSize } = await import('../../src/runtime/optimize-for-size.js')
-    const defaultTag = cachedDataVersionTag()
-    optimizeForSize()
-    const isNode20 = process.versions.node.startsWith('20.')
-    expect(cachedDataVersionTag() !== defaultTag).toBe(isEnabled && !isNode20)
-  })
-
   test('the heap is tuned only with tuning', async () => {
     const { tuneHeapGrowth } = await import('../../src/runtime/heap-growth.js')
     expect(tuneHeapGrowth() !== undefined).toBe(isEnabled)

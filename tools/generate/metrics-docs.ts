@@ -45,7 +45,7 @@ The member also serves the standard \`process_*\` and \`nodejs_*\` metrics of No
 |---|---|
 | \`etcd_server_authentications_total\`, \`etcd_server_authentications_delayed_total\`, \`etcd_server_audit_lines_lost_total\` | [Authentication and the audit log](../operate/authentication.md) |
 | \`etcd_server_backups_total\`, \`etcd_server_backup_*\` | [Automatic backups and the WAL archive](../operate/backup-restore.md) |
-| \`etcd_server_memory_*\` | [Memory pressure and the memory budget](limits.md#memory) |
+| \`etcd_server_memory_*\` | [A shortage of memory, and the memory budget](limits.md#memory) |
 | \`etcd_network_peer_history_mismatch_timestamp_seconds\` | [Cluster history mismatch](../operate/membership.md#cluster-history-mismatch) |
 | \`etcd_server_certificate_end_timestamp_seconds\`, \`etcd_server_ca_end_timestamp_seconds\` | [Certificate expiry](../operate/tls.md) |
 | \`etcd_server_unhealthy\`, \`etcd_server_redirected_calls_total\` | [Member health and client redirection](../operate/member-health.md) |

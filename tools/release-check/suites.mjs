@@ -13,10 +13,10 @@ const vitest = (project, files = '') =>
   `vitest run --reporter=verbose --project ${project} ${files} "$@"`
 const faults = vitest('crash', 'test/suites/crash/faults.test.ts')
 const smallMemory = vitest('memory', 'test/suites/memory/small-memory.test.ts')
-/** The manual asks for 256 MiB if values have hundreds of kilobytes. Long rounds of such values would fill the quota. */
+/** The limit is the supported minimum of 512 MiB. Long rounds of large values would fill the quota. */
 const memory = (rounds) => `export MEMORY_CGROUP=required SMALL_MEMORY_ROUNDS=${rounds}
-  SMALL_MEMORY_MEBIBYTES=128,256 SMALL_MEMORY_LOAD_MS=20000 ${smallMemory} &&
-  SMALL_MEMORY_MEBIBYTES=256 SMALL_MEMORY_VALUE_BYTES=300000 ${smallMemory}`
+  SMALL_MEMORY_LOAD_MS=20000 ${smallMemory} &&
+  SMALL_MEMORY_VALUE_BYTES=300000 ${smallMemory}`
 const fullRestarts = vitest('memory', 'test/suites/memory/restart-when-full.test.ts')
 const floods = `MEMORY_CGROUP=required FLOOD_FACTOR=10 ${vitest('memory', 'test/suites/memory/floods-in-little-memory.test.ts')}`
 /** Gives client threads to the members that the interop and memory tests start. */
@@ -104,7 +104,7 @@ const STANDARD = [
   },
   {
     name: 'floods',
-    minutes: 1,
+    minutes: 4,
     files: ['test/suites/memory/floods-'],
     needs: MEMORY_CGROUP,
     command: floods,

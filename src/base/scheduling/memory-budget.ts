@@ -80,8 +80,6 @@ export class MemoryBudget {
   readonly bytesMax: number
   /** Receives the sizes that are passed to `recordGarbage`. */
   onGarbage: ((bytes: number) => void) | undefined
-  /** Receives the size of an HTTP request body that is about to be parsed. */
-  beforeParsing: ((bytes: number) => void) | undefined
   #counters: Float64Array = new Float64Array(ROW_LENGTH)
   /** The offset of this thread's row. */
   #own = 0

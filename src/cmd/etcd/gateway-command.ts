@@ -11,6 +11,7 @@ import { checkListenAddress, gatewayCommand, remotesOf } from '../../proxy/tcp/g
 import { discoverEndpoints } from '../../proxy/tcp/srv-endpoints.js'
 import { TcpProxy, type TcpRemote } from '../../proxy/tcp/tcp-proxy.js'
 import { bind } from '../../server/listeners/bind.js'
+import { SocketBufferGuard } from '../../server/memory/socket-buffer-guard.js'
 import { exitOnUncaughtErrors, printOutcome } from './process-exit.js'
 import { notifySystemd } from './systemd.js'
 
@@ -51,6 +52,7 @@ async function start(values: FlagValues, log: ProcessLog): Promise<void> {
   })
   await bind(proxy.server, { kind: 'tcp', ...place.value })
   proxy.start()
+  new SocketBufferGuard({ configuredBytes: 0, log }).start()
 }
 
 /** Runs `etcd gateway`. Resolves once it is serving or has reported a startup error. */

@@ -35,6 +35,7 @@ import { ConnectionMemory } from '../../server/listeners/connection-memory.js'
 import { warnOfLimits } from '../../server/listeners/limit-warning.js'
 import { Listener, type Services } from '../../server/listeners/listener.js'
 import { budgetBytes, ENOUGH_BYTES, memoryLimit } from '../../server/memory/memory-limit.js'
+import { SocketBufferGuard } from '../../server/memory/socket-buffer-guard.js'
 import { exitOnUncaughtErrors, printOutcome, stopOnSignals } from './process-exit.js'
 import { notifySystemd } from './systemd.js'
 
@@ -213,6 +214,7 @@ async function start(values: FlagValues, log: ProcessLog): Promise<() => Promise
   log.info('listening for gRPC proxy client requests', { address })
   // A proxy's heap is small, so every few large messages would cause a full collection.
   if ((limitBytes ?? totalmem()) >= ENOUGH_BYTES) tuneHeapGrowth()?.setWorking(true)
+  new SocketBufferGuard({ configuredBytes: memoryLimitOf(values) ?? 0, log }).start()
   const listeners = [listener]
   const metricsText = values.text('metrics-addr')
   if (metricsText !== '') {

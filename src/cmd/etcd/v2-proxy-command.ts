@@ -19,6 +19,7 @@ import { findCluster } from '../../server/bootstrap/discover-cluster.js'
 import { pageRulesOf } from '../../server/client-port/access-rules.js'
 import { UrlListeners } from '../../server/listeners/url-listeners.js'
 import { budgetBytes, memoryLimit } from '../../server/memory/memory-limit.js'
+import { SocketBufferGuard } from '../../server/memory/socket-buffer-guard.js'
 import { identityOf } from '../../server/tls/identities.js'
 
 /** Sizes the budget of a proxy without a memory limit, which usually shares its host. */
@@ -179,9 +180,12 @@ export async function startV2Proxy(start: V2ProxyStart): Promise<RunningV2Proxy>
   })
   await proxy.start()
   const listeners = await listen(start, directory, proxy)
+  const guard = new SocketBufferGuard({ configuredBytes: config.memoryLimitBytes, log })
+  guard.start()
   return {
     addresses: listeners.boundAddresses,
     stop: async () => {
+      guard.stop()
       listeners.stopAccepting()
       proxy.stop()
       listeners.destroyConnections()

@@ -54,9 +54,27 @@ export function containerLimitBytes(): number {
 export function cgroupLimitBytes(root = ''): number {
   const { isV1, directories } = cgroupsOf('memory', root)
   const files = isV1 ? V1_LIMIT_FILES : V2_LIMIT_FILES
-  const limits = directories.flatMap((directory) =>
-    files.map((file) => Number(textOf(`${directory}/${file}`))),
-  )
+  return Math.min(...directories.map((directory) => limitBytesOf(directory, files)))
+}
+
+/**
+ * The directory of the cgroup that sets `cgroupLimitBytes`. Undefined without a limit, and with
+ * cgroup v1, whose limit leaves out socket buffers. Throws like `cgroupLimitBytes`.
+ */
+export function limitingCgroup(root = ''): string | undefined {
+  const { isV1, directories } = cgroupsOf('memory', root)
+  if (isV1) return undefined
+  const limits = directories.map((directory) => limitBytesOf(directory, V2_LIMIT_FILES))
+  const lowest = Math.min(...limits)
+  return Number.isFinite(lowest) ? directories[limits.indexOf(lowest)] : undefined
+}
+
+/** The socket buffers of all processes in a cgroup v2, bytes. Throws like `cgroupLimitBytes`. */
+export const chargedSocketBytes = (directory: string): number =>
+  Number(/^sock (\d+)$/m.exec(textOf(`${directory}/memory.stat`))?.[1] ?? 0)
+
+function limitBytesOf(directory: string, files: readonly string[]): number {
+  const limits = files.map((file) => Number(textOf(`${directory}/${file}`)))
   return Math.min(...limits.filter((bytes) => bytes > 0))
 }
 

@@ -1,6 +1,7 @@
 import type { Socket } from 'node:net'
 import { tcpStateOf } from '../../runtime/tcp-state.js'
 import { setInterval, setTimeout, sleep } from '../timers.js'
+import { clientSockets } from './client-sockets.js'
 
 const CHECK_INTERVAL_MS = 1000
 /** How long a connection may make no progress with its buffered data, or after a half-close, ms. */
@@ -28,7 +29,13 @@ export function closeAfter(socket: Socket, delayMs: number): () => void {
 export class AcceptedSockets {
   /** Each socket with its deadline, which restarts when `position` changes. */
   readonly #open = new Map<Socket, Readonly<{ position: number; cancel(): void }> | undefined>()
+  readonly #isClient: boolean
   #timer: NodeJS.Timeout | undefined
+
+  /** The sockets of the client side are also listed in `clientSockets`. */
+  constructor(side?: 'client' | 'peer') {
+    this.#isClient = side === 'client'
+  }
 
   add(socket: Socket): void {
     if (this.#open.size === 0) {
@@ -37,10 +44,12 @@ export class AcceptedSockets {
       }, CHECK_INTERVAL_MS).unref()
     }
     this.#open.set(socket, undefined)
+    if (this.#isClient) clientSockets.add(socket)
     socket.setMaxListeners(LISTENERS_MAX)
     socket.on('error', () => socket.destroy())
     socket.once('close', () => {
       this.#open.delete(socket)
+      clientSockets.delete(socket)
       if (this.#open.size === 0) clearInterval(this.#timer)
     })
   }
@@ -62,7 +71,9 @@ export class AcceptedSockets {
   #check(socket: Socket): void {
     const deadline = this.#open.get(socket)
     const isWriting = socket.writableLength > 0 || socket.writableEnded
-    if (!isWriting && socket.readableLength === 0 && !socket.readableEnded) {
+    const isIdle = !isWriting && socket.readableLength === 0 && !socket.readableEnded
+    // While the server itself holds back the output, the client cannot show any progress.
+    if (isIdle || socket.writableCorked > 0) {
       deadline?.cancel()
       this.#open.set(socket, undefined)
       return

@@ -5,6 +5,7 @@ import { joinHostPort } from '../../base/net/host-port.js'
 import { networkErrorText } from '../../net/peer/http/dial.js'
 import { lookupAllFamilies } from '../../net/peer/http/host-lookup.js'
 import { spareDescriptorCheck } from '../../platform/process/open-files.js'
+import { clientSockets } from '../../platform/sockets/client-sockets.js'
 import { setInterval } from '../../platform/timers.js'
 import type { Entropy } from '../../ports/clock.js'
 import type { Log } from '../../ports/log.js'
@@ -143,7 +144,11 @@ export class TcpProxy {
 
   async #serve(client: Socket): Promise<void> {
     this.#open.add(client)
-    client.once('close', () => this.#open.delete(client))
+    clientSockets.add(client)
+    client.once('close', () => {
+      this.#open.delete(client)
+      clientSockets.delete(client)
+    })
     client.on('error', () => client.destroy())
     const untried = new Set(this.#remotes)
     while (!client.destroyed) {

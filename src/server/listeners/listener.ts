@@ -63,7 +63,6 @@ export interface Probes extends Pick<ProbeService, 'respond' | 'isPlainAllowed'>
 export interface ListenerOptions extends FirstBytesTimeouts {
   readonly address: ListenAddress
   readonly log: Log
-  /** The side, for log messages. */
   readonly side: 'client' | 'peer'
   /** Default none. */
   readonly limit?: ConnectionLimit | undefined
@@ -82,13 +81,14 @@ export class Listener {
   readonly #options: ListenerOptions
   readonly #socket: AcceptingSocket
   readonly #firstBytes: FirstBytes
-  readonly #open = new AcceptedSockets()
+  readonly #open: AcceptedSockets
   readonly #early: EarlyConnections
   readonly #rejections: RejectionLog
   #handle: ((socket: Socket) => void) | undefined
 
   constructor(options: ListenerOptions) {
     this.#options = options
+    this.#open = new AcceptedSockets(options.side)
     this.#firstBytes = new FirstBytes(options)
     const { address, log, limit, reusePort, firstBytesTimeoutMs = FIRST_BYTES_TIMEOUT_MS } = options
     this.#early = new EarlyConnections(this.#firstBytes, firstBytesTimeoutMs)

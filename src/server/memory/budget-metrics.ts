@@ -7,7 +7,7 @@ const CHECK_INTERVAL_MS = 1000
 /** Minimum number of checks between two warnings about the same use. */
 const CHECKS_BETWEEN_WARNINGS = 60
 
-/** Publishes memory pressure, the budget's size, and each use's reservations and rejections. */
+/** Publishes a shortage, the budget's size, and each use's reservations and rejections. */
 export function feedBudgetMetrics(metrics: Metrics, budget: MemoryBudget): void {
   metrics.onScrape(() => {
     metrics.set('etcd_server_memory_pressure', budget.isShortOfMemory ? 1 : 0)

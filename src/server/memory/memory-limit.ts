@@ -5,11 +5,6 @@ import { oldGenerationBytesMax } from '../../runtime/old-generation.js'
 const MEBIBYTE = 1024 ** 2
 /** From this memory limit upward, the default cache sizes apply. */
 export const ENOUGH_BYTES = 1024 * MEBIBYTE
-/**
- * Below this memory limit, the memory budget and the memory that V8 retains by default do not both
- * fit.
- */
-export const TINY_BYTES = 256 * MEBIBYTE
 /** The anonymous memory of a member without data or clients. */
 export const IDLE_PROCESS_BYTES = 48 * MEBIBYTE
 /**
@@ -26,13 +21,6 @@ const BUDGET_BYTES_MIN = 16 * MEBIBYTE
 const RAFT_LOG_SHARE = 1 / 16
 /** The headroom: the fraction of the memory limit that stays free of data. */
 const HEADROOM_SHARE = 0.15
-/**
- * The smallest headroom. A member that rejects writes still needs memory for reads, deletes,
- * garbage and the kernel. Under load these take up to 20 MiB, even with a small limit.
- */
-const HEADROOM_BYTES_MIN = 24 * MEBIBYTE
-/** Caps `HEADROOM_BYTES_MIN`, so that the smallest limits still leave memory for data. */
-const HEADROOM_SHARE_MAX = 0.2
 
 /** The sizes of caches and buffers, bytes. */
 export interface CacheSizes {
@@ -66,11 +54,7 @@ export function budgetBytes(limitBytes: number | undefined): number {
 }
 
 /** The memory use above which the member is short of memory. Infinite for an infinite limit. */
-export function shortageBytes(limitBytes: number): number {
-  if (!Number.isFinite(limitBytes)) return limitBytes
-  const headroomBytesMin = Math.min(HEADROOM_BYTES_MIN, limitBytes * HEADROOM_SHARE_MAX)
-  return limitBytes - Math.max(headroomBytesMin, limitBytes * HEADROOM_SHARE)
-}
+export const shortageBytes = (limitBytes: number): number => limitBytes * (1 - HEADROOM_SHARE)
 
 /** The payload limit of the in-memory Raft log, which keeps entries for slow followers. */
 export const raftLogBytesMax = (limitBytes: number | undefined): number =>

@@ -31,12 +31,24 @@ const COLLECTED_GROWTH_SHARE = 1 / 4
  * first.
  */
 const REQUEST_MEMORY_FACTOR = 24
+/**
+ * A client that has accepted no data for this long is stalled. TCP shows the progress of a slow
+ * reader only in steps of 64 KiB or more.
+ */
+const STALL_MS = 10_000
+/** Above this fraction of the limit, the kernel may kill the process before that time is up. */
+const CRITICAL_SHARE = 0.95
+const CRITICAL_STALL_MS = 1000
 
-/** One measurement. */
-export interface MemoryMeasurement {
+/** The memory that counts against the limit, and that the kernel cannot reclaim. */
+export interface ProcessUse {
   /** Infinite if only the heap is limited. */
   readonly limitBytes: number
   readonly usedBytes: number
+}
+
+/** One measurement. */
+export interface MemoryMeasurement extends ProcessUse {
   /** The size and the limit of V8's old generation. */
   readonly heapBytes: number
   readonly heapBytesMax: number
@@ -122,10 +134,7 @@ export function isHeapFull(use: MemoryMeasurement, wasFull: boolean): boolean {
 }
 
 /** Whether the process has only its headroom left. */
-export function isProcessFull(
-  { usedBytes, limitBytes }: MemoryMeasurement,
-  wasShort: boolean,
-): boolean {
+export function isProcessFull({ usedBytes, limitBytes }: ProcessUse, wasShort: boolean): boolean {
   if (!Number.isFinite(limitBytes)) return false
   return usedBytes > shortageBytes(limitBytes) - (wasShort ? limitBytes * HYSTERESIS_SHARE : 0)
 }
@@ -141,8 +150,22 @@ export const fitsAmply = (use: MemoryMeasurement, requestBytes: number): boolean
   !isHeapFull(use, true) &&
   !isProcessFull({ ...use, usedBytes: use.usedBytes + requestBytes * REQUEST_MEMORY_FACTOR }, true)
 
-export const isUseHigh = ({ usedBytes, limitBytes }: MemoryMeasurement): boolean =>
-  usedBytes > shortageBytes(limitBytes) * HIGH_USE_SHARE
+const highUseBytes = (limitBytes: number): number => shortageBytes(limitBytes) * HIGH_USE_SHARE
+
+export const isUseHigh = ({ usedBytes, limitBytes }: ProcessUse): boolean =>
+  usedBytes > highUseBytes(limitBytes)
+
+/**
+ * During a shortage, connections without progress for `stallMs` are reset until `excessBytes` are
+ * freed. The first rule frees more than ends the shortage, because the other backlogs grow again.
+ */
+export const stallRulesFor = ({
+  usedBytes,
+  limitBytes,
+}: ProcessUse): readonly Readonly<{ stallMs: number; excessBytes: number }>[] => [
+  { stallMs: STALL_MS, excessBytes: usedBytes - highUseBytes(limitBytes) },
+  { stallMs: CRITICAL_STALL_MS, excessBytes: usedBytes - limitBytes * CRITICAL_SHARE },
+]
 
 /** See `MemoryMonitor.usedShare`: the higher of the fractions of the process and of the heap. */
 export const usedShareOf = (use: MemoryMeasurement): number =>

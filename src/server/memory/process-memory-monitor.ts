@@ -3,7 +3,7 @@ import type { MemoryMonitor } from '../../ports/memory.js'
 import { collectGarbage } from '../../runtime/garbage-collection.js'
 import { oldGenerationBytes, oldGenerationBytesMax } from '../../runtime/old-generation.js'
 import { isRuntimeTuningEnabled } from '../../runtime/tuning.js'
-import { ENOUGH_BYTES, TINY_BYTES } from './memory-limit.js'
+import { ENOUGH_BYTES } from './memory-limit.js'
 import {
   collectionFor,
   fitsAmply,
@@ -20,10 +20,6 @@ import {
 const SAMPLE_TRAFFIC_SHARE = 1 / 128
 /** A major collection pauses the member. After one that frees little, this many samples pass. */
 const SAMPLES_BETWEEN_MAJOR = 40
-/** A request body above this fraction of the limit may not fit into the headroom once parsed. */
-const LARGE_BODY_SHARE = 1 / 64
-/** Parsing a body allocates this multiple of its size: as a string, encoded and decoded. */
-const PARSED_BODY_FACTOR = 4
 
 /** Called when a shortage of memory begins or ends. */
 export type ShortageListener = (
@@ -41,6 +37,7 @@ export class ProcessMemoryMonitor implements MemoryMonitor {
   #sampled: MemoryMeasurement
   #isShortOfMemory = false
   #isHeapFull = false
+  #socketBytes = 0
   #trafficBytes = 0
   #samplesSinceMajor = SAMPLES_BETWEEN_MAJOR
   #lowestBytes = 0
@@ -57,14 +54,17 @@ export class ProcessMemoryMonitor implements MemoryMonitor {
     this.#limitBytes = limitBytes ?? Number.POSITIVE_INFINITY
   }
 
+  /** Sets the size of the process's socket buffers, and samples if they start or end a shortage. */
+  setSocketBytes(bytes: number): void {
+    if (bytes === this.#socketBytes) return
+    this.#socketBytes = bytes
+    const wasShort = this.#isShortOfMemory
+    if (!this.#isHeapFull && isProcessFull(this.#measure(), wasShort) !== wasShort) this.sample()
+  }
+
   /** Whether the limit is too small to trade memory for fewer garbage collections. */
   get isSmall(): boolean {
     return this.#limitBytes < ENOUGH_BYTES
-  }
-
-  /** Whether the limit is so small that V8 must save memory at the cost of CPU time. */
-  get isTiny(): boolean {
-    return this.#limitBytes < TINY_BYTES
   }
 
   /** Whether the member is short of memory, or soon may be. */
@@ -96,13 +96,6 @@ export class ProcessMemoryMonitor implements MemoryMonitor {
     // The allocation soon becomes garbage that only a major collection frees.
     this.#samplesSinceMajor = SAMPLES_BETWEEN_MAJOR
     this.#collect({ kind: 'allocation', bytes })
-  }
-
-  /** Call this before a request body is parsed: no sample can interrupt the parser. */
-  beforeParsing(bytes: number): void {
-    // Larger limits have enough headroom.
-    if (this.isTiny && bytes > this.#limitBytes * LARGE_BODY_SHARE)
-      this.beforeAllocating(bytes * PARSED_BODY_FACTOR)
   }
 
   /** Records bytes received or sent. Enough traffic triggers a sample. */
@@ -171,7 +164,7 @@ export class ProcessMemoryMonitor implements MemoryMonitor {
     const limitBytes = this.#limitBytes
     return {
       limitBytes,
-      usedBytes: Number.isFinite(limitBytes) ? anonymousBytes() : 0,
+      usedBytes: Number.isFinite(limitBytes) ? anonymousBytes() + this.#socketBytes : 0,
       heapBytes: oldGenerationBytes(),
       heapBytesMax: this.#heapBytesMax,
       canForceCollections: isRuntimeTuningEnabled(),

@@ -27,7 +27,6 @@ export function startMemoryMonitor(options: MonitorOptions): ProcessMemoryMonito
   let limitBytes = memoryLimit(configuredBytes)
   const monitor = new ProcessMemoryMonitor(limitBytes, options.onShortage)
   budget.onGarbage = (bytes) => monitor.recordTraffic(bytes)
-  if (isAlone) budget.beforeParsing = (bytes) => monitor.beforeParsing(bytes)
   timers.every(LIMIT_CHECK_MS, () => {
     const previousBytes = limitBytes
     limitBytes = memoryLimit(configuredBytes)

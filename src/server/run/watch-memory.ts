@@ -2,6 +2,7 @@ import type { Log } from '../../ports/log.js'
 import { warnOfRejections } from '../memory/budget-metrics.js'
 import { cacheSizes, IDLE_PROCESS_BYTES, memoryLimit } from '../memory/memory-limit.js'
 import type { ShortageListener } from '../memory/process-memory-monitor.js'
+import { SocketBufferGuard } from '../memory/socket-buffer-guard.js'
 import { startMemoryMonitor } from '../memory/start-monitor.js'
 import type { StartupContext } from '../startup/phases.js'
 import type { ServerParts } from './server-parts.js'
@@ -21,7 +22,7 @@ export function watchMemory(server: ServerParts): Pick<StartupContext, 'memory' 
       hint: 'a number without a unit means bytes: write 512MiB, not 512',
     })
   }
-  server.memory = startMemoryMonitor({
+  const monitor = startMemoryMonitor({
     configuredBytes,
     budget,
     timers,
@@ -37,7 +38,16 @@ export function watchMemory(server: ServerParts): Pick<StartupContext, 'memory' 
         'limit-bytes': current ?? 'none',
       }),
   })
-  return { memory: cacheSizes(memoryLimit(configuredBytes)), memoryMonitor: server.memory }
+  server.memory = monitor
+  const guard = new SocketBufferGuard({
+    configuredBytes,
+    log,
+    onMeasured: (socketBytes) => monitor.setSocketBytes(socketBytes),
+    isShortOfMemory: () => monitor.isShortOfMemory,
+  })
+  guard.start()
+  server.closers.add('socket buffer checks', () => guard.stop())
+  return { memory: cacheSizes(memoryLimit(configuredBytes)), memoryMonitor: monitor }
 }
 
 function logShortage(

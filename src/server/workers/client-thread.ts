@@ -36,6 +36,7 @@ function onLineClosed(): never {
 port.on('message', ({ settings }: ToThread) => {
   server = new ThreadServer(link, settings, report)
   watchThreadMemory(channels.memoryLimitBytes, server.budget)
+  server.guardSocketBuffers(channels.memoryLimitBytes)
   receiveSockets(channels.sockets, (id, socket) => {
     if (socket !== undefined) enableKeepAlive(socket)
     server?.onSocket(id, socket)

@@ -20,6 +20,7 @@ import { createSecureServer } from '../../platform/tls/secure-server.js'
 import { TlsIdentity } from '../../platform/tls/tls.js'
 import type { Log } from '../../ports/log.js'
 import { ELEMENTS_UNLIMITED } from '../../wire/reader.js'
+import { SocketBufferGuard } from '../memory/socket-buffer-guard.js'
 import { CallRelay, WAITING_BYTES_MAX } from './call-relay.js'
 import { verifiedCertificate, verifiedNames } from './client-certificate-names.js'
 import type { FrameHeader } from './frame-header.js'
@@ -49,7 +50,7 @@ export class ThreadServer {
   readonly #grpc: GrpcServer
   readonly #handshakes: HandshakeQueue | undefined
   readonly #firstBytes = new FirstBytes({})
-  readonly #open = new AcceptedSockets()
+  readonly #open = new AcceptedSockets('client')
   readonly #handoffs = new SocketHandoffs((handoff, socket) => this.#serve(handoff, socket))
 
   constructor(link: FrameLink, settings: ThreadSettings, report: (message: FromThread) => void) {
@@ -80,6 +81,12 @@ export class ThreadServer {
     })
     this.#handshakes =
       settings.tls && this.#createHandshakes(new TlsIdentity({ ...settings.tls, log: this.#log }))
+  }
+
+  /** Pauses and resets this thread's connections while the main thread reports a shortage. */
+  guardSocketBuffers(configuredBytes: number): void {
+    const isShortOfMemory = (): boolean => this.budget.isShortOfMemory
+    new SocketBufferGuard({ configuredBytes, log: this.#log, isShortOfMemory }).start()
   }
 
   onFrame(header: FrameHeader, bytes: Uint8Array, start: number, end: number): void {

@@ -46,7 +46,7 @@ test('threads share the budget, and the reservations of a thread end with it', (
   expect(exhaust(main, 'watches')).toBe(600)
 })
 
-test('under memory pressure, long-lived uses get an eighth', () => {
+test('during a shortage of memory, long-lived uses get an eighth', () => {
   const budget = new MemoryBudget(800)
   budget.setShortOfMemory(true)
   expect([exhaust(budget, 'watches'), exhaust(budget, 'requests')]).toEqual([100, 466])

@@ -4,7 +4,12 @@ import { execFileSync } from 'node:child_process'
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { dirname, join, resolve } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
-import { cgroupCpuLimit, cgroupLimitBytes } from '../../../src/platform/process/cgroup-limit.js'
+import {
+  cgroupCpuLimit,
+  cgroupLimitBytes,
+  chargedSocketBytes,
+  limitingCgroup,
+} from '../../../src/platform/process/cgroup-limit.js'
 
 const NONE = Number.POSITIVE_INFINITY
 /** What cgroup v1 shows for a group without a limit. */
@@ -80,4 +85,13 @@ test.runIf(process.platform === 'linux')("the limit of the process's data segmen
   const program = `import('${module}').then((limit) => console.log(limit.containerLimitBytes()))`
   const words = ['-c', 'ulimit -d 1000000 && exec "$0" -e "$1"', process.execPath, program]
   expect(Number(execFileSync('sh', words))).toBe(Math.min(1_024_000_000, cgroupLimitBytes()))
+})
+
+test('socket buffers are those of the cgroup v2 with the lowest limit', () => {
+  const stat = (bytes: number): string => `anon 1\nsock ${bytes}\nsock_throttled 2`
+  const files = { 'a/memory.max': '8192', 'a/memory.stat': stat(4096), 'a/b/memory.stat': stat(0) }
+  expect(chargedSocketBytes(limitingCgroup(treeOf('0::/a/b\n', files)) ?? '')).toBe(4096)
+  expect(limitingCgroup(treeOf('0::/a\n', { 'a/memory.max': 'max' }))).toBeUndefined()
+  const v1Limit = { 'memory/a/memory.limit_in_bytes': '4096' }
+  expect(limitingCgroup(treeOf(v1('/a'), v1Limit))).toBeUndefined()
 })

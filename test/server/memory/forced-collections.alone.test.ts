@@ -22,7 +22,7 @@ const use = (mebibytes: number) => vi.mocked(anonymousBytes).mockReturnValue(meb
 const majorCount = (): number =>
   vi.mocked(collectGarbage).mock.calls.filter(([type]) => type === 'major').length
 
-function start(limit: number, used: number, isAlone = true, log = new MemoryLog()): MemoryBudget {
+function start(limit: number, used: number, isAlone = true, log = new MemoryLog()): void {
   const memoryBudget = new MemoryBudget()
   const timers = {
     every: (ms: number, task: () => void) => setInterval(task, ms),
@@ -34,23 +34,7 @@ function start(limit: number, used: number, isAlone = true, log = new MemoryLog(
   watchMemory({ ...parts, closers: { add: vi.fn() } } as unknown as ServerParts)
   vi.advanceTimersByTime(1000)
   vi.mocked(collectGarbage).mockClear()
-  return memoryBudget
 }
-
-test.each([
-  { limit: 128, used: 100, body: 3, count: 1 },
-  { limit: 128, used: 100, body: 1, count: 0 },
-  { limit: 128, used: 60, body: 3, count: 0 },
-  { limit: 256, used: 210, body: 10, count: 0 },
-])('$count collections before a body of $body MiB, at $used of $limit MiB', (row) => {
-  start(row.limit, row.used).beforeParsing?.(row.body * MIB)
-  expect(majorCount()).toBe(row.count)
-})
-
-test('an embedded member parses a large body without a collection', () => {
-  start(128, 100, false).beforeParsing?.(3 * MIB)
-  expect(majorCount()).toBe(0)
-})
 
 test.each([
   ['once beyond a quarter of the free memory', 230, true, 1],

@@ -37,9 +37,7 @@ test.each([64, 128, 512])('all caches together use less than a quarter of %d MiB
 })
 
 test.each([
-  [80, 16],
-  [128, 24],
-  [160, 24],
+  [512, 76.8],
   [1000, 150],
 ])('a limit of %d MiB keeps %d MiB free of data', (limit, headroom) => {
   expect(limit - shortageBytes(limit * MIB) / MIB).toBeCloseTo(headroom)

@@ -175,7 +175,7 @@ async function followRunbook(cluster: Cluster, client: SimpleClient, setup: Setu
 const SETUPS: readonly Setup[] = [
   {
     name: 'short keys and long timeouts',
-    limitBytes: 192 * 1024 ** 2,
+    limitBytes: 256 * 1024 ** 2,
     keyAt: shortKeyOf,
     hasPrevKv: false,
     flags: ['--election-timeout=10000'],
@@ -183,7 +183,7 @@ const SETUPS: readonly Setup[] = [
   },
   {
     name: 'keys of 70 bytes and default timeouts',
-    limitBytes: 160 * 1024 ** 2,
+    limitBytes: 256 * 1024 ** 2,
     keyAt: longKeyOf,
     hasPrevKv: true,
     flags: [],
@@ -214,8 +214,8 @@ describeWith(['daemon'], why === undefined ? 'a full member' : `a full member ($
       keyAt: shortKeyOf,
       run: (c) => deleteWatched(c, OLD),
     },
-    { name: 'all keys at once', mebibytes: 160, run: (c, count) => deleteAll(c, count, 1) },
-    { name: 'all keys in 64 parts', mebibytes: 160, run: (c, count) => deleteAll(c, count, 64) },
+    { name: 'all keys at once', mebibytes: 256, run: (c, count) => deleteAll(c, count, 1) },
+    { name: 'all keys in 64 parts', mebibytes: 256, run: (c, count) => deleteAll(c, count, 64) },
   ])('survives the deletion of $name', async ({ mebibytes, keyAt, run }) => {
     const group = new MemoryGroup('full', mebibytes * 1024 ** 2)
     onTestFinished(() => group.remove())

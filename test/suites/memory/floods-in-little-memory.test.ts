@@ -35,10 +35,12 @@ const FACTOR = Number(process.env.FLOOD_FACTOR ?? 1)
 const IS_LONG = FACTOR > 1
 const MEBIBYTE = 1024 ** 2
 const THREADS = Number(process.env.INTEROP_CLIENT_THREADS ?? 0)
+/** The long run has the supported minimum. A smaller budget is exhausted sooner. */
+const SMALL_MEBIBYTES = IS_LONG ? 512 : 256
 /** The manual asks for 1 GiB with client threads. */
-const MEBIBYTES = THREADS === 0 ? 128 : 1024
-/** The member's memory budget, as a multiple of the budget with 128 MiB. */
-const SCALE = THREADS === 0 ? 1 : 13
+const MEBIBYTES = THREADS === 0 ? SMALL_MEBIBYTES : 1024
+/** Grows with the member's memory budget: about one for each 27 MiB. */
+const SCALE = Math.ceil(MEBIBYTES / 80)
 /** Complete requests for each method and route. */
 const BURST = 32 * FACTOR
 /** Steps within which a row must have exhausted its share, and further steps that the member must survive. */
@@ -269,9 +271,9 @@ describeLimited(`floods in ${MEBIBYTES} MiB`, () => {
   })
 })
 
-describeLimited('floods in 192 MiB with a client thread', () => {
+describeLimited(`floods in ${SMALL_MEBIBYTES} MiB with a client thread`, () => {
   const member = new CappedMember()
-  beforeAll(() => member.start(192, 1))
+  beforeAll(() => member.start(SMALL_MEBIBYTES, 1))
   afterAll(() => member.stop())
   floodRows(member, true)
 })

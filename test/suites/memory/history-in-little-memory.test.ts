@@ -63,7 +63,7 @@ describeWith(['daemon'], 'history in little memory', () => {
     await operator.ctl('del', '--prefix', '/old/', '--command-timeout', '60s')
     const { commands = [] } = await vi.waitUntil(() => operator.finding(/tombstones/), polling)
     for (const command of commands) await operator.paste(command)
-    await vi.waitUntil(async () => !(await operator.finding(/Memory use is near/)), polling)
+    await vi.waitUntil(async () => !(await operator.finding(/Short of memory/)), polling)
     await write(1000)
     expect(groups.map(({ killedCount }) => killedCount)).toEqual(groups.map(() => 0))
   })

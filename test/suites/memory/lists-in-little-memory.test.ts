@@ -1,5 +1,5 @@
 // Goal: range responses larger than a small container's free memory arrive intact, and the member
-// survives. Method: a 128 MB cgroup, ten 1 MB values, and several concurrent ranges, one of which
+// survives. Method: a 256 MiB cgroup, twenty 1 MB values, and several concurrent ranges, one of which
 // is read slowly.
 import { afterEach, expect, test } from 'vitest'
 import { Cluster } from '../interop/support/cluster.js'
@@ -9,8 +9,8 @@ import { describeWith } from '../interop/support/requirements.js'
 import { pause } from '../interop/support/until.js'
 import { MemoryGroup, whyNoMemoryGroup } from './support/memory-group.js'
 
-const LIMIT_BYTES = 128 * 1024 ** 2
-const VALUES = 10
+const LIMIT_BYTES = 256 * 1024 ** 2
+const VALUES = 20
 const VALUE = 'v'.repeat(1_000_000)
 
 const why = whyNoMemoryGroup()

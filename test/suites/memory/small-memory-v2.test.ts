@@ -1,5 +1,5 @@
-// Goal: a member in a small container saves and loads snapshots of many v2 values. Method: a 128
-// MiB cgroup; 20 MB of values, which the event history doubles; snapshots triggered by entry count.
+// Goal: a member in a small container saves and loads snapshots of many v2 values. Method: a 256
+// MiB cgroup; 40 MB of values, which the event history doubles; snapshots triggered by entry count.
 import { afterEach, expect, test } from 'vitest'
 import { Cluster } from '../interop/support/cluster.js'
 import { logsOnFailure } from '../interop/support/logs-on-failure.js'
@@ -7,7 +7,7 @@ import type { MemberOptions } from '../interop/support/member-process.js'
 import { describeWith } from '../interop/support/requirements.js'
 import { MemoryGroup, whyNoMemoryGroup } from './support/memory-group.js'
 
-const TOTAL_BYTES = 20_000_000
+const TOTAL_BYTES = 40_000_000
 /** Small writes after the large values, enough for two snapshots that contain all of them. */
 const SNAPSHOT_COUNT = 200
 const why = whyNoMemoryGroup()
@@ -25,10 +25,10 @@ describeWith(
     logsOnFailure(() => cluster)
 
     test.skipIf(why !== undefined).each([32_000, 200_000])(
-      '20 MB of v2 values of %d bytes are snapshotted and loaded in a small container',
+      '40 MB of v2 values of %d bytes are snapshotted and loaded in a small container',
       { timeout: 120_000 },
       async (valueBytes) => {
-        const small = new MemoryGroup('small-memory-v2', 128 * 1024 ** 2)
+        const small = new MemoryGroup('small-memory-v2', 256 * 1024 ** 2)
         group = small
         // As the command `etcd` sets them.
         const within = [...small.within, 'env', 'MALLOC_MMAP_THRESHOLD_=131072']

@@ -15,7 +15,7 @@ import { MixedLoad } from './support/mixed-load.js'
 const { env } = process
 const ROUNDS = Number(env.SMALL_MEMORY_ROUNDS ?? 2)
 const LOAD_MS = Number(env.SMALL_MEMORY_LOAD_MS ?? 5000)
-const MEBIBYTES = (env.SMALL_MEMORY_MEBIBYTES ?? '128').split(',').map(Number)
+const MEBIBYTES = (env.SMALL_MEMORY_MEBIBYTES ?? '512').split(',').map(Number)
 const VALUE_BYTES = (env.SMALL_MEMORY_VALUE_BYTES ?? '200').split(',').map(Number)
 /** SMALL_MEMORY_KIND=etcd shows how the installed etcd copes with the same memory. */
 const KIND = (env.SMALL_MEMORY_KIND ?? 'ours') as MemberKind

@@ -104,11 +104,11 @@ describeWith(['daemon', 'etcdctl'], 'the migration to data format 2', () => {
     expect([format(), existsSync(pathOf(LIVE, 'segments'))]).toEqual(['1', false])
   })
 
-  test('works within a memory limit of 128 MiB', async ({ skip }) => {
+  test('works within a memory limit of 256 MiB', async ({ skip }) => {
     const why = whyNoMemoryGroup()
     skip(why !== undefined, why)
-    const group = new MemoryGroup('migration', 128 * 1024 ** 2)
-    const environment = { ETCD_MEMORY_LIMIT: '134217728', MALLOC_MMAP_THRESHOLD_: '131072' }
+    const group = new MemoryGroup('migration', 256 * 1024 ** 2)
+    const environment = { ETCD_MEMORY_LIMIT: '268435456', MALLOC_MMAP_THRESHOLD_: '131072' }
     const member = start({ within: group.within, environment })
     try {
       await expectMigrated()

@@ -71,7 +71,6 @@ export function collectBody(
     const [first = EMPTY] = chunks
     const bytes = chunks.length > 1 ? Buffer.concat(chunks, length) : first
     chunks = []
-    memory?.account.budget.beforeParsing?.(length)
     done({ kind: 'body', bytes })
     quantum.spend(performance.now() - startedMs)
   }

@@ -1,5 +1,6 @@
 import type { Writable } from 'node:stream'
 import type { MemoryBudget } from '../../../base/scheduling/memory-budget.js'
+import { resetConnection } from '../../../runtime/tcp-state.js'
 
 /** Less buffered output counts as part of the connection. */
 const UNCOUNTED_BYTES = 8 * 1024
@@ -12,15 +13,24 @@ const STALL_MS_WHEN_EXHAUSTED = 3000
 /** The bytes that are reserved for each stream with buffered output. */
 const held = new WeakMap<Writable, { bytes: number }>()
 
+/** `out` is a socket or an HTTP response. */
+const socketOf = (out: Writable & { socket?: Writable | null }): Writable => out.socket ?? out
+
 function closeIfExhausted(budget: MemoryBudget, out: Writable): void {
   if (!budget.isExhausted('output')) return
   budget.recordRejection('output')
+  // After an orderly close, the kernel would keep the unsent data for minutes.
+  if (budget.isShortOfMemory) resetConnection(socketOf(out))
   out.destroy()
 }
 
 /** Closes the connection if it stalls while the budget is exhausted, until the result is called. */
 export function closeIfStalled(budget: MemoryBudget, out: Writable): () => void {
-  const timer = setInterval(closeIfExhausted, STALL_MS_WHEN_EXHAUSTED, budget, out).unref()
+  const check = (): void => {
+    // While the server itself holds back the output, the client cannot show any progress.
+    if (socketOf(out).writableCorked === 0) closeIfExhausted(budget, out)
+  }
+  const timer = setInterval(check, STALL_MS_WHEN_EXHAUSTED).unref()
   return () => clearInterval(timer)
 }
 

@@ -265,14 +265,16 @@ export class Http2Connection<Parsed> implements FrameSink, SenderOwner, StreamHo
       this.close(ERROR.ENHANCE_YOUR_CALM, 'too_slow')
       return
     }
-    const stalled = this.#stallTimeout.check(this.#socket.writableNeedDrain, nowMs)
+    // While the server itself holds back the output, the client cannot show any progress.
+    const isPaused = this.#socket.writableCorked > 0
+    const stalled = this.#stallTimeout.check(this.#socket.writableNeedDrain && !isPaused, nowMs)
     if (stalled !== undefined) {
       this.#reportLimit(stalled)
       this.destroy()
       return
     }
     const { idleTimeoutMs, stallTimeoutMs } = this.#limits
-    if (this.#sender.queuedBytes > 0) this.#streams.resetStalled(nowMs, stallTimeoutMs)
+    if (this.#sender.queuedBytes > 0 && !isPaused) this.#streams.resetStalled(nowMs, stallTimeoutMs)
     if (this.#streams.size > 0) this.#idleSinceMs = nowMs
     else if (idleTimeoutMs > 0 && nowMs - this.#idleSinceMs > idleTimeoutMs) this.drain()
     this.#requests.maybeRestoreWindows()
