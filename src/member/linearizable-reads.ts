@@ -43,7 +43,7 @@ const READ_RETRY_MS = 500
 const ANSWERED_ROUNDS_MAX = 1024
 /** Heap size of a waiting read with its decoded request and callbacks, without the keys. */
 const READ_BYTES = 512
-/** Reads may always use this much, so that health checks and leases work under memory pressure. */
+/** Reads may always use this much, so that health checks and leases work during a shortage. */
 const GUARANTEED_BYTES = 256 * 1024
 
 export interface LinearizableReadsOptions

@@ -15,7 +15,6 @@ import {
   EVENT_OVERHEAD_BYTES,
   PASS_BYTES_MAX,
   PASSES_PER_READ_MAX,
-  pressureFactor,
   READS_PER_RESPONSE_MAX,
   RESPONSE_BUDGET_SHARE,
   RESPONSE_BYTES_MAX,
@@ -23,6 +22,7 @@ import {
   REVISION_BUDGET_SHARE,
   REVISION_BYTES_MIN,
   STREAM_BYTES_MAX,
+  shortageFactor,
   WAITING_BYTES_MAX,
   WATCHERS_PER_PASS_MAX,
 } from './watch-limits.js'
@@ -190,11 +190,11 @@ export class CatchUp {
 
   get #revisionBytesMax(): number {
     const bytes = Math.max(REVISION_BYTES_MIN, this.#budget.bytesMax * REVISION_BUDGET_SHARE)
-    return bytes * pressureFactor(this.#budget)
+    return bytes * shortageFactor(this.#budget)
   }
 
   get #budgetShareBytes(): number {
-    return this.#budget.bytesMax * RESPONSE_BUDGET_SHARE * pressureFactor(this.#budget)
+    return this.#budget.bytesMax * RESPONSE_BUDGET_SHARE * shortageFactor(this.#budget)
   }
 
   #begin(watchers: readonly Watcher[]): CatchUpBatch {

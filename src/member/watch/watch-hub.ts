@@ -24,12 +24,12 @@ import {
   LIVE_BUDGET_SHARE,
   LIVE_BYTES_MAX,
   PROGRESS_INTERVAL_MS,
-  pressureFactor,
   REMOVALS_PER_PASS_MAX,
   RESPONSE_BUDGET_SHARE,
   REVISIONS_PER_RESPONSE_MAX,
   STREAM_BYTES_MAX,
   STREAM_RESPONSES_MAX,
+  shortageFactor,
   WATCH_BYTES,
 } from './watch-limits.js'
 import type { WatchObserver } from './watch-observer.js'
@@ -251,7 +251,7 @@ export class WatchHub {
     this.#revision = revision
     if (this.#watchers.synced.count === 0 && !this.#watchers.recent.isKeeping) return
     const largeCount = threshold('watch/large-revision-events', LARGE_REVISION_EVENTS)
-    const liveBytes = this.#budget.bytesMax * LIVE_BUDGET_SHARE * pressureFactor(this.#budget)
+    const liveBytes = this.#budget.bytesMax * LIVE_BUDGET_SHARE * shortageFactor(this.#budget)
     if (events.length >= Math.min(largeCount, liveBytes / EVENT_OVERHEAD_BYTES)) {
       this.#notifyLarge(revision, events)
       return

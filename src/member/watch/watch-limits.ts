@@ -84,7 +84,7 @@ export const REVISION_BYTES_MIN = 16 * 1024 * 1024
  * The factor by which these fractions shrink while the process is short of memory, so that the
  * events fit into the headroom.
  */
-export const pressureFactor = (budget: Readonly<{ isShortOfMemory: boolean }>): number =>
+export const shortageFactor = (budget: Readonly<{ isShortOfMemory: boolean }>): number =>
   budget.isShortOfMemory ? 1 / 4 : 1
 /** Default interval between a watcher's progress notifications, before up to 10% jitter. */
 export const PROGRESS_INTERVAL_MS = 600_000
