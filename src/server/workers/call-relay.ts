@@ -2,6 +2,7 @@ import type { Duplex } from 'node:stream'
 import type { Part } from '../../base/bytes/buffer-pool.js'
 import { errors } from '../../base/errors.js'
 import { invariant } from '../../base/invariant.js'
+import type { MemoryBudget } from '../../base/scheduling/memory-budget.js'
 import type { Http2Call } from '../../net/grpc/http2-call.js'
 import type { GrpcStatus, RequestListener, RpcFailure, RpcMethod } from '../../ports/rpc.js'
 import type { Codec } from '../../wire/codec.js'
@@ -69,6 +70,7 @@ interface QueuedCall {
 export class CallRelay {
   readonly methods: readonly RpcMethod[]
   readonly #link: FrameLink
+  readonly #budget: MemoryBudget | undefined
   readonly #callers: CallerIds
   readonly #calls: (RelayedCall | undefined)[] = []
   readonly #free: number[] = []
@@ -86,7 +88,9 @@ export class CallRelay {
     link: FrameLink,
     methods: readonly RelayedMethod[],
     waitingBytesMax = WAITING_BYTES_MAX,
+    budget?: MemoryBudget,
   ) {
+    this.#budget = budget
     this.#waitingBytesMax = waitingBytesMax
     this.#link = link
     this.#callers = new CallerIds(link)
@@ -127,7 +131,8 @@ export class CallRelay {
         return true
       case TO_WORKER.CHUNKED_REPLY: {
         const relayed = this.#at(header.id)
-        relayed.chunks = new RelayedChunks(header.number, () => this.#cancel(relayed, header.id))
+        const { id, number: length } = header
+        relayed.chunks = new RelayedChunks(length, this.#budget, () => this.#cancel(relayed, id))
         relayed.call.reply(relayed.chunks)
         return true
       }

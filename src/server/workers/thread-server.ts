@@ -60,7 +60,7 @@ export class ThreadServer {
     const budget = settings.budget ? MemoryBudget.join(settings.budget) : new MemoryBudget()
     this.budget = budget
     const waitingBytesMax = Math.min(WAITING_BYTES_MAX, budget.bytesMax * WAITING_SHARE)
-    this.#relay = new CallRelay(link, settings.methods, waitingBytesMax)
+    this.#relay = new CallRelay(link, settings.methods, waitingBytesMax, budget)
     this.#tunnels = new Tunnels(link)
     const { counts, drainMemory, slowMs, receiveBytesMax, http2Limits } = settings
     this.#grpc = new GrpcServer({
