@@ -43,7 +43,7 @@ const entryBytes = (length: number): number => WORD_BYTES + recordBytes(length)
  * traces no object per key. A key costs its bytes, padded to a word, and 16 more.
  *
  * Pages are append-only. When more than half of a full page is deleted, its remaining keys move to
- * the open page and the page is dropped, so the pages take at most about twice the size of the keys.
+ * the open page and the page is dropped, so pages take at most about twice the size of the keys.
  */
 export class KeyArena {
   readonly #pageBytes = threshold('keys/page-bytes', PAGE_BYTES)

@@ -48,7 +48,7 @@ export class KeyTree {
     node.setLive(node.positionOf(slot), isLive)
   }
 
-  /** Makes live keys deleted. They must be in order. This descends once for each of their leaves. */
+  /** Makes live keys deleted. They must be in order. This descends once per leaf. */
   endLive(slots: Uint32Array): void {
     /** Returns how many of the slots from `from` on were in the leaf of `key`. */
     const endInLeaf = (node: KeyNode, key: string, from: number): number => {

@@ -8,7 +8,7 @@ export const FOREVER = Number.POSITIVE_INFINITY
 
 /**
  * One lease. `id`, `ttl`, `remainingTtl` and the keys derive from the Raft log and are equal on all
- * members. The other fields are the leader's timekeeping. Only the Lessor and its parts change a lease.
+ * members. The other fields are the leader's timekeeping. Only the Lessor changes a lease.
  */
 export class Lease {
   readonly id: LeaseId

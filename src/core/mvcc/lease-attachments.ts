@@ -1,7 +1,7 @@
 import type { LeaseId } from '../../base/ids.js'
 import type { KeyArena } from '../../base/keys/key-arena.js'
 
-/** The part of the lessor that the MVCC store needs. A key is known by its slot in the key index. */
+/** The part of the lessor that the MVCC store needs. Slots are those of the key index. */
 export interface LeaseAttachments {
   /** Provides the keys of the slots. The store calls this once, before any other method. */
   useKeys(keys: KeyArena): void
