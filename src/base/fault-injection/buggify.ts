@@ -137,6 +137,7 @@ export type ThresholdName =
   | 'watch/batch-events'
   | 'watch/catch-up-bytes'
   | 'watch/catch-up-events'
+  | 'watch/previous-reads'
   | 'watch/few-groups'
   | 'watch/joined-bytes'
   | 'watch/large-revision-bytes'

@@ -12,6 +12,7 @@ import type { HashSeed } from './key-index/slot-table.js'
 import type { LeaseAttachments } from './lease-attachments.js'
 import { LiveBytes } from './live-bytes.js'
 import { readPooledKey, readPooledRow } from './pooled-rows.js'
+import { PreviousReadBudget } from './previous-read-budget.js'
 import { type PreviousDone, previousLink, readPrevious } from './previous-values.js'
 import { CompactionHold } from './range/compaction-hold.js'
 import { RangeCursor } from './range/range-cursor.js'
@@ -78,6 +79,7 @@ export class MvccStore implements RestoreTarget {
   readonly liveBytes: LiveBytes
   /** The slots of the live keys whose lease does not exist, while rows are being restored. */
   readonly #keysOfLostLeases = new Set<number>()
+  readonly #previousReads = new PreviousReadBudget((task) => this.#state.rows.defer(task))
 
   constructor(options: MvccStoreOptions) {
     this.#state = new StoreState(options)
@@ -117,9 +119,9 @@ export class MvccStore implements RestoreTarget {
     return this.#state.rows.isClosed === true
   }
 
-  /** See `RowStore.isReadBudgetSpent`. */
+  /** See `RowStore.isReadBudgetSpent` and `PreviousReadBudget`. */
   get isReadBudgetSpent(): boolean {
-    return this.#state.rows.isReadBudgetSpent === true
+    return this.#previousReads.isSpent || this.#state.rows.isReadBudgetSpent === true
   }
 
   /** Number of live keys. */
@@ -292,12 +294,15 @@ export class MvccStore implements RestoreTarget {
     const link = previousLink(this.#state, event)
     if (link === 0) return undefined
     const { chains } = this.#state.index
+    this.#previousReads.onRead(chains.rowBytes(link))
     return this.#state.rows.getRow(chains.main(link), chains.sub(link), true)
   }
 
   /** Like `prevKv`, for a large key-value; see `pooled-rows.ts`. The caller owns it. */
   pooledPrevKv(event: StoreEvent): PooledBuffer | undefined {
-    return readPooledRow(this.#state, previousLink(this.#state, event))
+    const row = readPooledRow(this.#state, previousLink(this.#state, event))
+    if (row !== undefined) this.#previousReads.onRead(row.length)
+    return row
   }
 
   /** Like `prevKv`, without blocking, for as many of the first events as fit in one chunk. */

@@ -1,5 +1,5 @@
 /** Tests the hub with the real store and real leases. */
-import { expect, test } from 'vitest'
+import { expect, test, vi } from 'vitest'
 import { latin1FromBytes } from '../../../src/base/bytes/latin1.js'
 import { clusterId, leaseId, memberId, NO_LEASE, term } from '../../../src/base/ids.js'
 import { Lessor } from '../../../src/core/lease/lessor.js'
@@ -127,6 +127,26 @@ test('a lease revocation is one response of deletions in key order, live and fro
   const responses = tooLate.responses.slice(2)
   expect(responses[0]).toMatchObject({ watchId: 0, canceled: true, compactRevision: 6 })
   expect(told(tooLate).at(-1)).toBe('DELETE a@6 DELETE c@6')
+})
+
+test.each([
+  [3000, 1, 1024],
+  [1000, 12_000, 700],
+])('%i previous values of %i bytes are read at most %i at a time', (count, bytes, readsMax) => {
+  const { rows, hub, write, settle } = setUp()
+  write((transaction) => {
+    for (let at = 0; at < count; at++)
+      transaction.put(utf8.encode(`k${at}`), new Uint8Array(bytes), NO_LEASE)
+  })
+  const client = new TestClient(hub)
+  client.create({ key: 'k', end: 'l', prevKv: true })
+  client.take()
+  const getRow = vi.spyOn(rows, 'getRow')
+  write((transaction) => transaction.deleteRange('k', 'l'))
+  expect(getRow.mock.calls.length).toBeLessThanOrEqual(readsMax)
+  for (let round = 0; round < 3; round++) settle()
+  const [response] = client.take()
+  expect(response?.events.filter(({ prevKv }) => prevKv?.value.length === bytes).length).toBe(count)
 })
 
 test('a StreamCall is assignable to WatchSink', () => {

@@ -65,6 +65,7 @@ const CHOICES: Readonly<Record<ThresholdName, readonly number[]>> = {
   'watch/batch-events': [1, 4],
   'watch/catch-up-bytes': BYTES,
   'watch/catch-up-events': [1, 3],
+  'watch/previous-reads': [1, 4],
   'watch/few-groups': [0],
   'watch/joined-bytes': BYTES,
   'watch/large-revision-bytes': BYTES,
