@@ -27,7 +27,7 @@ export const ALLOWANCE_MS = {
   keepAliveChecks: 10,
   /** The steps of all v2 listings, long values and large forms. */
   v2Steps: 4,
-  /** The tasks of all range reads and lease lists. A single task takes less than 2 ms. */
+  /** The tasks of all range reads, lease lists and checks of large transactions. */
   v3Responses: 1,
 } as const
 

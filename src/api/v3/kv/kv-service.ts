@@ -33,6 +33,7 @@ import type { ProposalOutcome } from '../served-member.js'
 import { asChunkedMessage } from './chunked-message.js'
 import { completeResponse, type WriteResponse } from './deferred-response.js'
 import { rangeInParts } from './large-range.js'
+import { checkLargeTxn, isLargeTxn } from './large-txn.js'
 import { failRange, serveRange } from './range.js'
 import { serveReadOnlyTxn, txnInParts } from './read-only-txn.js'
 
@@ -199,17 +200,35 @@ function replyToWrite(
 
 type TxnCall = UnaryCall<rpc.TxnResponseInit>
 
-function serveTxn(
-  context: ServiceContext,
-  call: TxnCall,
-  change: RequestedWrite & { readonly requested: { readonly request: rpc.TxnRequest } },
-): void {
-  const { request } = change.requested
-  const refusal = checkTxnRequest(request, context.txnOpsMax)
-  if (refusal !== undefined) {
-    call.fail(failureOf(refusal))
+type RequestedTxn = RequestedWrite & { readonly requested: { readonly request: rpc.TxnRequest } }
+
+function serveTxn(context: ServiceContext, call: TxnCall, change: RequestedTxn): void {
+  if (isLargeTxn(change.requested.request)) {
+    serveLargeTxn(context, call, change.encoded, change.caller)
     return
   }
+  const refusal = checkTxnRequest(change.requested.request, context.txnOpsMax)
+  if (refusal === undefined) serveValidTxn(context, call, change)
+  else call.fail(failureOf(refusal))
+}
+
+function serveLargeTxn(
+  context: ServiceContext,
+  call: TxnCall,
+  bytes: Uint8Array,
+  caller: Caller,
+): void {
+  checkLargeTxn(context, call, bytes, (outcome) => {
+    if (typeof outcome === 'string') call.fail(failureOf(outcome))
+    else {
+      const { request, encoded } = outcome
+      serveValidTxn(context, call, { requested: { operation: 'txn', request }, encoded, caller })
+    }
+  })
+}
+
+function serveValidTxn(context: ServiceContext, call: TxnCall, change: RequestedTxn): void {
+  const { request } = change.requested
   if (!isReadOnlyTxn(request)) {
     const excess = checkTxnLimits(request, context.member.store, context.requestBytesMax)
     if (excess !== undefined) {

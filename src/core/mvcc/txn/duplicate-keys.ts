@@ -1,16 +1,20 @@
 import { latin1FromBytes } from '../../../base/bytes/latin1.js'
+import type { SlicedWork } from '../../../base/scheduling/sliced-work.js'
 import type { RequestOp } from '../../../wire/rpc.js'
 import { IntervalMap } from '../interval-map.js'
 import { FROM_KEY } from '../range/range-query.js'
+
+/** A slice ends with the branch that reaches this many operations. */
+const SLICE_OPERATIONS = 1024
 
 /**
  * Whether a branch, with its nested transactions, puts a key twice or puts a key that it deletes.
  * Only one branch of a nested transaction runs, so its two branches never conflict. As in etcd, the
  * put of a nested transaction does not conflict with the deletion of a later one. Cost: one pass.
  */
-export function changesKeyTwice(branch: readonly RequestOp[]): boolean {
+export function* changesKeyTwice(branch: readonly RequestOp[]): SlicedWork<boolean> {
   const finder = new ConflictFinder()
-  finder.visit(branch, undefined)
+  yield* finder.visit(branch, undefined)
   return finder.hasConflict
 }
 
@@ -51,11 +55,17 @@ class ConflictFinder {
   /** The number of each key's latest put. An earlier put cannot conflict unless that one does. */
   readonly #latestPuts = new Map<string, number>()
   #putCount = 0
+  #sliceOperations = 0
   /** The puts of each success branch whose failure branch is being visited. */
-  readonly #excluded: Readonly<{ start: number; end: number }>[] = []
+  readonly #excluded: Readonly<{ start: number; end: number }>[] = [];
 
   /** Returns what the branch deletes, nested transactions included. */
-  visit(branch: readonly RequestOp[], outer: Deletions): DeletedRanges | undefined {
+  *visit(branch: readonly RequestOp[], outer: Deletions): SlicedWork<DeletedRanges | undefined> {
+    if (this.#sliceOperations >= SLICE_OPERATIONS) {
+      this.#sliceOperations = 0
+      yield
+    }
+    this.#sliceOperations += branch.length
     let deleted: DeletedRanges | undefined
     for (const { requestDeleteRange: request } of branch) {
       if (request === undefined) continue
@@ -65,9 +75,9 @@ class ConflictFinder {
     for (const { requestTxn } of branch) {
       if (requestTxn === undefined) continue
       const start = this.#putCount
-      const bySuccess = this.visit(requestTxn.success, within(outer, deleted))
+      const bySuccess = yield* this.visit(requestTxn.success, within(outer, deleted))
       this.#excluded.push({ start, end: this.#putCount })
-      const byFailure = this.visit(requestTxn.failure, within(outer, deleted))
+      const byFailure = yield* this.visit(requestTxn.failure, within(outer, deleted))
       this.#excluded.pop()
       deleted = DeletedRanges.union(deleted, DeletedRanges.union(bySuccess, byFailure))
     }

@@ -1,5 +1,6 @@
 import type { ErrorCode } from '../../../base/errors.js'
 import { NO_LEASE } from '../../../base/ids.js'
+import { runAtOnce, type SlicedWork } from '../../../base/scheduling/sliced-work.js'
 import { TOO_DEEP_TXN } from '../../../wire/client-txn.js'
 import type { DeleteRangeRequest, PutRequest, RequestOp, TxnRequest } from '../../../wire/rpc.js'
 import { checkRangeRequest } from '../range/range-request.js'
@@ -24,12 +25,20 @@ export function checkDeleteRangeRequest(request: DeleteRangeRequest): ErrorCode 
  * of `operationsMax`.
  */
 export function checkTxnRequest(request: TxnRequest, operationsMax: number): ErrorCode | undefined {
+  return runAtOnce(checkTxnInSlices(request, operationsMax))
+}
+
+/** Like `checkTxnRequest`. The request must not change between the slices. */
+export function* checkTxnInSlices(
+  request: TxnRequest,
+  operationsMax: number,
+): SlicedWork<ErrorCode | undefined> {
   if (request === TOO_DEEP_TXN) return 'TOO_MANY_OPS'
   const failure = checkOperations(request, operationsMax)
   if (failure !== undefined) return failure
   for (const branch of [request.success, request.failure]) {
     const mayConflict = branch.length > 1 || branch[0]?.requestTxn !== undefined
-    if (mayConflict && changesKeyTwice(branch)) return 'DUPLICATE_KEY'
+    if (mayConflict && (yield* changesKeyTwice(branch))) return 'DUPLICATE_KEY'
   }
   return undefined
 }
