@@ -289,7 +289,7 @@ function writeValue(field: Field<unknown>, at: number, value: string): string {
   switch (field.scalar) {
     case 'message':
       return `{${tagCode}if(isView(${value}))w.bytes(${value});
-        else{const g=guess${at},s=w.open(g);c${at}().write(${value},w);guess${at}=w.close(s,g)}}`
+        else{const s=w.open();c${at}().write(${value},w);w.close(s)}}`
     case 'enum':
       return `{${tagCode}const n=names${at}.indexOf(${value});
         if(n>=0&&n<128)w.buffer[w.position++]=n;else w.uint32(number(names${at},${value}))}`
@@ -363,11 +363,7 @@ function compileWrite(fields: Fields): WriteMessage {
         return exhaustive(field.presence)
     }
   })
-  // A field's messages tend to be alike, so each length is guessed to be as long as the last one.
-  const guesses = ordered
-    .map(([, { message }], at) => (message ? `let guess${at}=1;` : ''))
-    .join('')
-  return build(ordered, `${guesses}return function write(m,w){${lines.join('\n')}}`) as WriteMessage
+  return build(ordered, `return function write(m,w){${lines.join('\n')}}`) as WriteMessage
 }
 
 function readValue(field: Field<unknown>, at: number): string {

@@ -179,27 +179,24 @@ export class Writer {
     this.bytes(bytesFromText(value))
   }
 
-  /**
-   * Begins a nested message; give the result to `close` once its fields are written. Its length is
-   * expected to take `guessedBytes`. A wrong guess costs a move of the message.
-   */
-  open(guessedBytes = 1): number {
-    if (this.position + guessedBytes > this.buffer.length) this.reserve(guessedBytes)
-    const start = this.position
-    this.position += guessedBytes
-    return start
+  /** Begins a nested message; give the result to `close` once its fields are written. */
+  open(): number {
+    if (this.position + 1 > this.buffer.length) this.reserve(1)
+    return this.position++
   }
 
-  /** Ends the message that `open` began with the same guess. Returns the size of its length. */
-  close(start: number, guessedBytes = 1): number {
-    const length = this.position - start - guessedBytes
-    let lengthBytes = 1
-    for (let rest = length >>> 7; rest > 0; rest >>>= 7) lengthBytes++
-    if (lengthBytes !== guessedBytes) {
-      this.reserve(lengthBytes - guessedBytes)
-      this.buffer.copyWithin(start + lengthBytes, start + guessedBytes, this.position)
-      this.position += lengthBytes - guessedBytes
+  /** Ends the nested message that `open` began, and writes its length prefix. */
+  close(start: number): void {
+    const length = this.position - start - 1
+    if (length <= 0x7f) {
+      this.buffer[start] = length
+      return
     }
+    let extra = 0
+    for (let rest = length >>> 7; rest > 0; rest >>>= 7) extra++
+    if (this.position + extra > this.buffer.length) this.reserve(extra)
+    this.buffer.copyWithin(start + 1 + extra, start + 1, this.position)
+    this.position += extra
     let rest = length
     let at = start
     while (rest > 0x7f) {
@@ -207,6 +204,5 @@ export class Writer {
       rest >>>= 7
     }
     this.buffer[at] = rest
-    return lengthBytes
   }
 }

@@ -35,7 +35,7 @@ import { completeResponse, type WriteResponse } from './deferred-response.js'
 import { rangeInParts } from './large-range.js'
 import { checkLargeTxn, isLargeTxn } from './large-txn.js'
 import { failRange, serveRange } from './range.js'
-import { serveReadOnlyTxn, txnInParts } from './read-only-txn.js'
+import { serveReadOnlyTxn } from './read-only-txn.js'
 
 /** Heap size of one decoded comparison or range of a transaction, without its keys. */
 const DECODED_OPERATION_BYTES = 400
@@ -123,12 +123,7 @@ export function kvMethods(context: ServiceContext): RpcMethod[] {
     unary(
       context,
       '/etcdserverpb.KV/Txn',
-      {
-        request: ClientTxnRequest,
-        response: rpc.TxnResponse,
-        inParts: txnInParts,
-        inChunks: asChunkedMessage,
-      },
+      { request: ClientTxnRequest, response: rpc.TxnResponse, inChunks: asChunkedMessage },
       (request, call, bytes, caller) =>
         serveTxn(context, call, {
           requested: { operation: 'txn', request },

@@ -1,31 +1,11 @@
-import { acquirePart, bytesOf, type Part } from '../../../base/bytes/buffer-pool.js'
 import { revision } from '../../../base/ids.js'
 import { type ReadOnlyOutcome, ReadOnlyTxn } from '../../../core/mvcc/txn/read-only-txn.js'
 import type { RpcFailure, UnaryCall } from '../../../ports/rpc.js'
-import { type TxnRequest, TxnResponse, type TxnResponseInit } from '../../../wire/rpc.js'
-import { Writer } from '../../../wire/writer.js'
+import type { TxnRequest, TxnResponseInit } from '../../../wire/rpc.js'
 import { checkPermission, clientOf, permissionSnapshot } from '../auth/permission-checks.js'
 import { failureOf, type ServiceContext } from '../method.js'
 import { ChunkedMessage } from './chunked-message.js'
 import { completeResponse } from './deferred-response.js'
-
-/** A response to fewer operations usually fits into a connection's output buffer. */
-const MANY_OPERATIONS = 64
-const writer = new Writer(0)
-
-/**
- * Encodes the response to many operations as one part, so that no output buffer has to grow for it.
- * Returns undefined for any other response.
- */
-export function txnInParts(response: TxnResponseInit): readonly Part[] | undefined {
-  if ((response.responses?.length ?? 0) < MANY_OPERATIONS) return undefined
-  writer.reset()
-  TxnResponse.write(response, writer)
-  const part = acquirePart(writer.position)
-  bytesOf(part).set(writer.view())
-  writer.reset()
-  return [part]
-}
 
 /**
  * Serves a read-only transaction at the current revision. A small one is served at once; a large
