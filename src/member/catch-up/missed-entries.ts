@@ -107,7 +107,7 @@ export class MissedEntries {
       indexMax = Math.max(indexMax, entry.index)
       if (entry.index > after) this.#bytes += entry.data.length
       terms.addEntry(entry)
-      if (setsClusterVersion(entry)) terms.restartAt(entry)
+      if (needsSnapshot(entry)) terms.restartAt(entry)
     }
     this.#bookmarks.push(this.#cursor)
     const onSnapshot = terms.addSnapshot.bind(terms)
@@ -185,13 +185,18 @@ export class MissedEntries {
 const readBuffer = (): Uint8Array => new Uint8Array(threshold('wal/read-window-bytes', READ_BYTES))
 
 /**
- * Whether an entry sets the cluster version. A follower that lacks such an entry gets a snapshot:
- * after a downgrade, the entries up to it can crash an older etcd (`Snapshotter.cutThrough`), and
- * nothing else records the downgrade once it has finished.
+ * Whether a follower that lacks this entry must not replay the entries up to it.
+ *
+ * - It sets the cluster version. After a downgrade, those entries can crash an older etcd
+ *   (`Snapshotter.cutThrough`), and nothing else records the downgrade once it has finished.
+ * - It raises an alarm. The writes that exceeded the quota would make the follower raise that alarm
+ *   again, after the operator has disarmed it.
  */
-function setsClusterVersion({ type, data }: Entry): boolean {
+function needsSnapshot({ type, data }: Entry): boolean {
   if (type !== 'EntryNormal' || isKeyChange(data)) return false
   const opened = tryDecode(() => openEntry(data))
   if (opened?.kind === 'v2') return opened.request.Path === CLUSTER_VERSION_PATH
-  return opened?.kind === 'v3' && opened.operation === 'clusterVersionSet'
+  if (opened?.kind !== 'v3') return false
+  if (opened.operation === 'alarm') return opened.request.action === 'ACTIVATE'
+  return opened.operation === 'clusterVersionSet'
 }

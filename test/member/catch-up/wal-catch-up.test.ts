@@ -4,7 +4,7 @@
 import { expect, test, vi } from 'vitest'
 import type { CompositionSettings } from '../../../src/member/compose/member-composition.js'
 import { ClusterVersionSetRequest } from '../../../src/wire/raft-request.js'
-import { DeleteRangeRequest } from '../../../src/wire/rpc.js'
+import { AlarmRequest, DeleteRangeRequest } from '../../../src/wire/rpc.js'
 import { type Host, linesOf, MemberGroup, TICK_MS } from '../member-group.js'
 
 const VALUE = Buffer.alloc(1000)
@@ -206,6 +206,18 @@ test('a follower that missed a downgrade gets a snapshot, also after restarts', 
   await group.advance(3000)
   expect(await catchUp()).toBe(1)
   expect([0, 1].flatMap((at) => reasonsOf(group.host(at)))).toEqual([NOT_IN_WAL])
+})
+
+test.each([
+  ['an alarm gets a snapshot', ['ACTIVATE', 'DEACTIVATE'], 1],
+  ['only a listing of alarms gets entries', ['GET'], 0],
+] as const)('a follower that missed %s', async (_, actions, snapshots) => {
+  const { group, write, catchUp } = await withAbsentFollower()
+  await write(10)
+  for (const action of actions)
+    await group.propose(0, 'alarm', AlarmRequest.encode({ action, alarm: 'NOSPACE' }))
+  await write(20)
+  expect(await catchUp()).toBe(snapshots)
 })
 
 test('a downgrade ends a catch-up that has begun', async () => {
