@@ -41,7 +41,8 @@ export function sendV2Event(
     const body = isBare ? `{"action":"${event.action}"}\n` : eventLine(event, quoter)
     reply.sendWithIndexes(status, headers, indexes, { body, isAscii: quoter.isAscii })
   }
-  if (isBare || valueLengthOf(event) <= WHOLE_VALUE_LENGTH_MAX) {
+  // The audit log needs the status of a write even if the client has left.
+  if (isBare || valueLengthOf(event) <= WHOLE_VALUE_LENGTH_MAX || reply.socket.destroyed) {
     sendWhole()
     return
   }

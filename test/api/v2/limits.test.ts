@@ -1,7 +1,7 @@
 // Goal: keys, watches and responses of the v2 API are bounded, and a watch ends with its permission. Method: the API over a
 // store without raft; a stalled client is a reply whose writer needs to drain.
 import { EventEmitter } from 'node:events'
-import { afterEach, beforeEach, expect, test } from 'vitest'
+import { afterEach, beforeEach, expect, test, vi } from 'vitest'
 import { MemoryBudget } from '../../../src/base/scheduling/memory-budget.js'
 import type { ChunkListener, Reply } from '../../../src/net/http1/response/reply.js'
 import { worksUntil } from '../v3/local-member.js'
@@ -155,6 +155,17 @@ test('a write of a long value responds in chunks, or whole if the budget is used
   expect(budget.bytesOf('responses')).toBe(0)
   budget.reserve('responses', budget.bytesMax)
   expect(await put('v')).toEqual([200, null, 'v', 'é'])
+})
+
+test('a write of a long value reports its status, for the audit log, after its client left', async () => {
+  set('/a', 'v'.repeat(300_000))
+  const [sendWithIndexes, drop] = [vi.fn(), vi.fn()]
+  const socket = Object.assign(new EventEmitter(), { destroyed: true })
+  const reply = { authorization: '', socket, sendWithIndexes, drop }
+  const target = { path: '/v2/keys/a', query: '' }
+  server.handler.keys.respond({ method: 'DELETE', target, reply, baseHeaders: [] } as never)
+  await vi.waitUntil(() => sendWithIndexes.mock.calls.length + drop.mock.calls.length > 0)
+  expect(sendWithIndexes.mock.calls.map(([status]) => status)).toEqual([200])
 })
 
 test('a stalled listing keeps its state, until that exceeds the budget', async () => {
