@@ -97,6 +97,14 @@ test('logs and metrics go to the logger and registry that the program provides',
   expect(await registry.metrics()).toContain('etcd_disk_wal_fsync_duration_seconds_count')
 })
 
+test("counters keep their names in a program's OpenMetrics registry", async () => {
+  const registry = new Registry()
+  registry.setContentType(Registry.OPENMETRICS_CONTENT_TYPE as never)
+  const etcd = await start('first', { registry })
+  await etcd.stop()
+  expect(await registry.metrics()).toMatch(/^etcd_mvcc_put_total 0$/m)
+})
+
 test.each([
   [{ heartbeatInterval: 5000 }, '--election-timeout'],
   [{ listenClientUrls: ['127.0.0.1:0'] }, 'listen-client-urls'],

@@ -51,11 +51,15 @@ export class Series {
 }
 
 /**
- * The series of one metric. A scrape neither sorts them nor formats their labels again. `name`,
- * `get` and `reset` are the interface of a metric in a prom-client registry.
+ * The series of one metric. A scrape neither sorts them nor formats their labels again. The public
+ * fields, `get` and `reset` are the interface of a metric in a prom-client registry.
  */
 export class SeriesFamily {
-  readonly name: string
+  /** An OpenMetrics registry removes the suffix `_total` from a counter's name. */
+  name: string
+  readonly help: string
+  readonly type: Family['type']
+  readonly #name: string
   readonly #family: Family
   readonly #header: string
   readonly #labelNames: readonly string[]
@@ -65,6 +69,9 @@ export class SeriesFamily {
 
   constructor(name: string, family: Family) {
     this.name = name
+    this.help = family.help
+    this.type = family.type
+    this.#name = name
     this.#family = family
     this.#header = familyHeader({ ...family, name })
     this.#labelNames = [...(family.labels ?? [])].sort(byText)
@@ -77,7 +84,7 @@ export class SeriesFamily {
     for (const name of this.#labelNames) key += `${labels[name]}\0`
     const known = this.#series.get(key)
     if (known !== undefined) return known
-    const series = new Series(this.name, this.#family, labels)
+    const series = new Series(this.#name, this.#family, labels)
     this.#series.set(key, series)
     this.#sorted = undefined
     return series
@@ -106,10 +113,10 @@ export class SeriesFamily {
     }
   }
 
-  get(): MetricFamily & { readonly aggregator: string } {
-    const { help, type } = this.#family
+  get(): Promise<MetricFamily & { readonly aggregator: string }> {
+    const { name, help, type } = this
     const values = this.series.flatMap((series) => series.samples())
-    return { name: this.name, help, type, values, aggregator: 'sum' }
+    return Promise.resolve({ name, help, type, values, aggregator: 'sum' })
   }
 
   /** The family in the Prometheus text format; empty without a series. */
