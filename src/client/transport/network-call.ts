@@ -109,8 +109,8 @@ export class NetworkCall implements ResponseConsumer, SharingStream {
     return this.#shared?.windowOf(this, this.#messages.missingBytes) ?? STREAM_WINDOW_BYTES
   }
 
-  onAdmitted(): void {
-    this.#stream.updateWindow()
+  updateWindow(bytesMin?: number): void {
+    this.#stream.updateWindow(bytesMin)
   }
 
   /** Cancels the call at the deadline. */

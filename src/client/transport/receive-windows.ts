@@ -1,14 +1,17 @@
 /** The flow-control windows that a client gives to a server. */
+import { setInterval } from '../../platform/timers.js'
 
 export const STREAM_WINDOW_BYTES = 1 << 20
 export const SESSION_WINDOW_BYTES = 16 << 20
 /** The least that a stream gets of a `SharedWindow`. A larger message needs admission. */
 export const SHARE_BYTES_MIN = 64 * 1024
+/** A member whose memory budget is exhausted resets a stream after 2.5 s without progress. */
+const TRICKLE_INTERVAL_MS = 500
 
 /** A stream that receives through a `SharedWindow`. */
 export interface SharingStream {
-  /** Its message has waited, and may now be received. */
-  onAdmitted(): void
+  /** Raises its window to `SharedWindow.windowOf`, and by at least `bytesMin`. */
+  updateWindow(bytesMin?: number): void
 }
 
 /**
@@ -18,7 +21,8 @@ export interface SharingStream {
  * The streams divide the connection's window among them, and large messages are admitted in order
  * until they fill it. Neither rule lowers the total throughput, which that window limits anyway.
  * A stream that waits holds no admission, and an admitted message gets all the window that it needs
- * to complete, so streams cannot deadlock.
+ * to complete, so streams cannot deadlock. A waiting stream still gets a byte now and then, because
+ * its server would otherwise take it for stalled.
  */
 export class SharedWindow {
   readonly #streams = new Set<SharingStream>()
@@ -26,6 +30,7 @@ export class SharedWindow {
   readonly #waiting = new Map<SharingStream, number>()
   readonly #admitted = new Map<SharingStream, number>()
   #admittedBytes = 0
+  #trickle: NodeJS.Timeout | undefined
 
   add(stream: SharingStream): void {
     this.#streams.add(stream)
@@ -41,7 +46,7 @@ export class SharedWindow {
     this.endMessage(stream)
     if (bytes <= SHARE_BYTES_MIN) return
     if (this.#admittedBytes < SESSION_WINDOW_BYTES) this.#admit(stream, bytes)
-    else this.#waiting.set(stream, bytes)
+    else this.#wait(stream, bytes)
   }
 
   /** A waiting message can end too, if it fits into the window that its stream already had. */
@@ -53,7 +58,7 @@ export class SharedWindow {
       if (this.#admittedBytes >= SESSION_WINDOW_BYTES) return
       this.#waiting.delete(next)
       this.#admit(next, bytes)
-      next.onAdmitted()
+      next.updateWindow()
     }
   }
 
@@ -67,6 +72,16 @@ export class SharedWindow {
     const share = Math.floor(SESSION_WINDOW_BYTES / this.#streams.size)
     const bytes = Math.max(SHARE_BYTES_MIN, Math.min(share, STREAM_WINDOW_BYTES))
     return Math.min(bytes + missingBytes, SESSION_WINDOW_BYTES)
+  }
+
+  #wait(stream: SharingStream, bytes: number): void {
+    this.#waiting.set(stream, bytes)
+    this.#trickle ??= setInterval(() => {
+      for (const waiting of this.#waiting.keys()) waiting.updateWindow(1)
+      if (this.#waiting.size > 0) return
+      clearInterval(this.#trickle)
+      this.#trickle = undefined
+    }, TRICKLE_INTERVAL_MS).unref()
   }
 
   #admit(stream: SharingStream, bytes: number): void {

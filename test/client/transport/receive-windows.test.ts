@@ -74,15 +74,26 @@ test('large messages wait while others fill the window, and all of them arrive',
     expect(message.equals((await received)?.value ?? new Uint8Array(0))).toBe(true)
 })
 
+test('a waiting message keeps making progress, so that its server sees no stall', async () => {
+  const open = await start()
+  const head = Buffer.concat(framed(Buffer.alloc(SESSION_WINDOW_BYTES))).subarray(0, 1000)
+  const [admitted, waiting] = [await open(), await open()]
+  for (const { stream } of [admitted, waiting]) await write(stream, head)
+  await roundTrip(waiting.stream)
+  // One byte more than the window that the stream had before its message began.
+  await write(waiting.stream, Buffer.alloc(MEBIBYTE - head.length + 1))
+  expect(waiting.stream.writableLength).toBe(0)
+})
+
 test('streams divide the window, and an admitted message gets all that it lacks', () => {
   const shared = new SharedWindow()
-  const streams = Array.from({ length: 1000 }, () => ({ onAdmitted: () => undefined }))
+  const streams = Array.from({ length: 1000 }, () => ({ updateWindow: () => undefined }))
   const windows = streams.map((stream) => {
     shared.add(stream)
     return shared.windowOf(stream, 0)
   })
   expect([windows[15], windows[63], windows[999]]).toEqual([MEBIBYTE, MEBIBYTE / 4, MEBIBYTE / 16])
-  const stream = { onAdmitted: () => undefined }
+  const stream = { updateWindow: () => undefined }
   shared.add(stream)
   shared.beginMessage(stream, 3 * MEBIBYTE)
   expect(shared.windowOf(stream, 2 * MEBIBYTE)).toBe(2 * MEBIBYTE + MEBIBYTE / 16)

@@ -162,10 +162,10 @@ export class ClientSession implements FrameSink, SenderOwner, StreamHost, Client
     }
   }
 
-  grantStream(stream: Http2Stream): void {
+  grantStream(stream: Http2Stream, bytesMin = 0): void {
     const owner = this.#streams.get(stream.id)
     if (stream.isReadingPaused || owner === undefined) return
-    const bytes = this.#windowOf(owner) - stream.receiveWindow
+    const bytes = Math.max(bytesMin, this.#windowOf(owner) - stream.receiveWindow)
     if (bytes <= 0) return
     this.#sender.uint32Frame(FRAME.WINDOW_UPDATE, stream.id, bytes)
     stream.receiveWindow += bytes

@@ -27,8 +27,8 @@ export interface ResponseConsumer {
 export interface ClientStreamHost {
   /** Resets and removes a stream whose response is no longer wanted. */
   abandon(stream: ClientStream, code: number): void
-  /** Raises the stream's receive window to the `windowBytes` of its consumer. */
-  grantStream(stream: Http2Stream): void
+  /** Raises a stream's window to the `windowBytes` of its consumer, and by at least `bytesMin`. */
+  grantStream(stream: Http2Stream, bytesMin?: number): void
 }
 
 /**
@@ -95,8 +95,8 @@ export class ClientStream implements StreamConsumer {
   }
 
   /** Call this when the consumer's `windowBytes` has grown, other than during `onData`. */
-  updateWindow(): void {
-    if (this.#sent !== undefined) this.#host.grantStream(this.#sent)
+  updateWindow(bytesMin?: number): void {
+    if (this.#sent !== undefined) this.#host.grantStream(this.#sent, bytesMin)
   }
 
   /** Stops sending WINDOW_UPDATE frames for this stream. */
