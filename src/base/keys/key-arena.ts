@@ -16,6 +16,11 @@ import {
 const PAGE_BYTES = 256 * 1024
 /** A key that would take more than this fraction of a page gets a page of its own. */
 const SHARED_KEY_SHARE = 1 / 8
+/**
+ * A page with less live data is dropped, because whole pages count against the memory limit. What
+ * it has left, and one more key, must fit into a page.
+ */
+const LIVE_SHARE_MIN = 1 - SHARED_KEY_SHARE
 /** From this length on, a native call copies a key faster than a loop. */
 const NATIVE_COPY_BYTES_MIN = 128
 
@@ -42,8 +47,8 @@ const entryBytes = (length: number): number => WORD_BYTES + recordBytes(length)
  * The keys of numbered slots, in pages outside the JavaScript heap, so that the garbage collector
  * traces no object per key. A key costs its bytes, padded to a word, and 16 more.
  *
- * Pages are append-only. When more than half of a full page is deleted, its remaining keys move to
- * the open page and the page is dropped, so pages take at most about twice the size of the keys.
+ * Pages are append-only. When more than an eighth of a full page is deleted, its remaining keys
+ * move to the open page and the page is dropped.
  */
 export class KeyArena {
   readonly #pageBytes = threshold('keys/page-bytes', PAGE_BYTES)
@@ -142,7 +147,7 @@ export class KeyArena {
     page.liveBytes -= entryBytes(this.lengthOf(slot))
     this.#setAddress(slot, NO_PAGE, 0)
     // A page is checked when the deletions leave it. Otherwise a compaction of neighbouring keys
-    // would move half of them just before it deletes them.
+    // would move most of them just before it deletes them.
     const previous = this.#shrinking
     this.#shrinking = page
     if (previous !== page && previous !== this.#open) this.#dropIfSparse(previous)
@@ -173,7 +178,7 @@ export class KeyArena {
     const page = this.#open
     if (page.usedBytes + bytes <= page.view.byteLength) return page
     this.#open = this.#newPage(this.#pageBytes)
-    // This fills less than half of the new page.
+    // This leaves room for one key in the new page.
     this.#dropIfSparse(page)
     return this.#open
   }
@@ -187,7 +192,8 @@ export class KeyArena {
   }
 
   #dropIfSparse(page: Page): void {
-    if (page.liveBytes * 2 >= page.usedBytes || this.#pages[page.number] !== page) return
+    if (page.liveBytes >= page.usedBytes * LIVE_SHARE_MIN || this.#pages[page.number] !== page)
+      return
     const { view } = page
     for (let at = WORD_BYTES; at < page.usedBytes; at += entryBytes(keyLength(view, at))) {
       const slot = view.getInt32(at - WORD_BYTES, true)

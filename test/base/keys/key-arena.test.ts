@@ -72,6 +72,14 @@ test('a probe takes a key of any length', () => {
   expect(arenaOf([long]).compare(0, new KeyProbe().load(long))).toBe(0)
 })
 
+test('deleted keys among live ones give their memory back', () => {
+  useTinyPages()
+  const arena = arenaOf(Array.from({ length: 3000 }, (_, at) => `key${10_000 + at}`))
+  const before = arena.allocatedBytes
+  for (let slot = 0; slot < 3000; slot += 3) arena.delete(slot)
+  expect(arena.allocatedBytes / before).toBeLessThan(0.7)
+})
+
 test('keys that are deleted in their order release their pages without being moved', () => {
   useTinyPages()
   const keys = Array.from({ length: 1000 }, (_, at) => `key${at}`)
