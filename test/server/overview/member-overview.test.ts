@@ -34,7 +34,9 @@ beforeAll(async () => {
     listenPeerUrls: ['http://127.0.0.1:0'],
   })
   other = createServer((request, response) => {
-    if (request.url?.startsWith('/members/overview/')) asked.push(request.url)
+    // Status 403 on a Raft stream would tell the member that it was removed.
+    if (!request.url?.startsWith('/members/overview/')) return void response.writeHead(404).end()
+    asked.push(request.url)
     response.writeHead(answer.status).end(answer.body)
   }).listen(0, '127.0.0.1')
   await once(other, 'listening')
