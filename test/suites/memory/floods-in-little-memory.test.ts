@@ -9,6 +9,7 @@ import type { FastifyInstance } from 'fastify'
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test } from 'vitest'
 import { METHOD_OF_PATH } from '../../../src/api/gateway/paths.js'
 import { memoryRejection } from '../../../src/base/scheduling/memory-budget.js'
+import { AccessControl } from '../../../src/net/http1/access-control.js'
 import { PAUSED_INPUT_BYTES } from '../../../src/net/http1/request/paused-input.js'
 import {
   type ClientHttpOptions,
@@ -287,7 +288,8 @@ describe('the table of routes', () => {
     }
     subscribe('fastify.initialization', onApp)
     const config = { enableConsole: true, enablePprof: true }
-    const options = { config, source: {}, gateway: {} } as unknown as ClientHttpOptions
+    const access = new AccessControl({ corsOrigins: ['*'], hostWhitelist: [] })
+    const options = { access, config, source: {}, gateway: {} } as unknown as ClientHttpOptions
     await (await createClientHttp(options)).app.close()
     unsubscribe('fastify.initialization', onApp)
     // The v2 API has a router of its own.
