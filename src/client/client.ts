@@ -9,8 +9,8 @@ import { KeepAlive, type KeepAliveOptions } from './lease/keep-alive.js'
 import { Renewals, renewOnce } from './lease/renewals.js'
 import type { PasswordSource } from './login.js'
 import { SharedByMetadata } from './shared-by-metadata.js'
+import type { ConnectionTraits } from './transport/connection-traits.js'
 import { type Endpoint, endpointsIn, parseEndpoint } from './transport/endpoint.js'
-import type { ConnectionOptions } from './transport/endpoint-connection.js'
 import { NetworkChannel } from './transport/network-channel.js'
 import { type ClientTls, type TlsDialer, tlsDialer } from './transport/tls.js'
 import { Watch, type WatchHost, type WatchOptions } from './watch/watch.js'
@@ -65,8 +65,6 @@ export interface ClientOptions {
   /** Receives a warning for each failed attempt of a call. Default: nothing is logged. */
   readonly log?: Log | undefined
 }
-
-type ConnectionTraits = Pick<ConnectionOptions, 'checksLiveness' | 'sharesWatchWindow'>
 
 /** Options that only this package's own clients set. */
 type ClientTraits = ConnectionTraits & { readonly watchMethod?: WatchMethod }

@@ -5,6 +5,7 @@ import { ClientSession } from '../../net/http2/client/session.js'
 import type { ClientStream, ResponseConsumer } from '../../net/http2/client/stream.js'
 import { monotonicMs, setInterval, setTimeout } from '../../platform/timers.js'
 import { handshakeErrorText } from '../../platform/tls/handshake-error.js'
+import type { ConnectionTraits } from './connection-traits.js'
 import { DialError, dial } from './dial-endpoint.js'
 import type { Endpoint } from './endpoint.js'
 import { Liveness } from './liveness.js'
@@ -30,7 +31,7 @@ const PROBATION_MS = 250
 /** The GOAWAY reason for a client that pings too often. */
 const TOO_MANY_PINGS = 'too_many_pings'
 
-export interface ConnectionOptions {
+export interface ConnectionOptions extends ConnectionTraits {
   /** Adds TLS to the connection. Undefined for plaintext. */
   readonly tls: TlsDialer | undefined
   /** Timeout of one connection attempt. */
@@ -41,10 +42,6 @@ export interface ConnectionOptions {
   readonly keepAliveWhenIdle: boolean
   /** Timeout of a keepalive ping. */
   readonly keepAliveTimeoutMs: number
-  /** Whether to detect a server that stops responding. Default: false, as in Go. */
-  readonly checksLiveness?: boolean
-  /** Whether watch streams use a `SharedWindow`, for a client that has many. Default: false. */
-  readonly sharesWatchWindow?: boolean
 }
 
 /**
