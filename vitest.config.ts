@@ -2,6 +2,7 @@ import { availableParallelism } from 'node:os'
 import { resolve } from 'node:path'
 import { setFlagsFromString } from 'node:v8'
 import { defineConfig } from 'vitest/config'
+import { BaseSequencer, type TestSpecification } from 'vitest/node'
 import { withBuiltModules } from './test/support/built-modules.mjs'
 import { testSeed } from './test/support/test-seed.mjs'
 
@@ -112,6 +113,23 @@ const SLOW = [
   'test/store/backend/{backend,corrupt-rows,database-file,segment-maintenance}.test.ts',
 ]
 
+/** A small file that takes minutes. */
+const LONG_FILE = 'test/suites/interop/clients/delivery/delivery.test.ts'
+
+/**
+ * Without the durations of an earlier run, vitest starts the largest files first. A long file would
+ * then start late, and keep one worker busy after the others have finished.
+ */
+class LongFileFirst extends BaseSequencer {
+  override async sort(files: TestSpecification[]): Promise<TestSpecification[]> {
+    const rank = ({ moduleId }: TestSpecification): number => (moduleId.endsWith(LONG_FILE) ? 0 : 1)
+    return (await super.sort(files)).sort((one, other) => rank(one) - rank(other))
+  }
+}
+
+/** vitest ignores `--exclude=FILE` in a project that has an `exclude` of its own. */
+const commandLineExcludes = process.argv.flatMap((word) => /^--exclude=(.+)/.exec(word)?.[1] ?? [])
+
 /** A project whose files share a few processes. */
 const sharingProcesses = (name: string, include: string[], exclude: string[] = []) =>
   withBuiltModules({
@@ -120,7 +138,7 @@ const sharingProcesses = (name: string, include: string[], exclude: string[] = [
       name,
       execArgv: optimiseLater,
       include,
-      exclude: [...exclude, ALONE],
+      exclude: [...exclude, ALONE, ...commandLineExcludes],
       isolate: false,
       maxWorkers,
     },
@@ -133,6 +151,7 @@ const sharingProcesses = (name: string, include: string[], exclude: string[] = [
  */
 export default defineConfig({
   test: {
+    sequence: { sequencer: LongFileFirst },
     projects: [
       sharingProcesses('unit', ['test/**/*.test.ts'], [...otherSuites, ...INTEGRATION, ...SLOW]),
       sharingProcesses('slow', SLOW),

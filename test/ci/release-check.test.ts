@@ -171,6 +171,14 @@ describe.runIf(process.platform === 'linux')('release-check', () => {
     expect(await run()).toMatchObject({ last: '0 passed, 2 failed, 0 skipped', code: 1 })
   })
 
+  test('describes the standard and the optional suites', async () => {
+    const { run } = prepare(
+      suite('short', 'true', { description: 'a minute' }),
+      suite('long', 'true', { description: 'an hour', isOptional: true }),
+    )
+    expect((await run('--list')).output).toMatch(/^short +a minute\nlong +optional: an hour$/m)
+  })
+
   test('runs an optional suite only by name or with --all', async () => {
     const optional = { isOptional: true }
     const { run, ran } = prepare(

@@ -60,13 +60,14 @@ test.each([
   'process timeout after a crash',
 ])('not retried: %s', (title) => {
   expect(resultOf(title)?.status).toBe('failed')
-  expect(resultOf(title)?.meta).toEqual({})
+  expect(resultOf(title)?.meta).not.toHaveProperty('retriedAfter')
 })
 
-test('the CI summary names the retried tests and the unhandled errors', async () => {
+test('the CI summary has the retried tests, the unhandled errors and the diffs', async () => {
   writeFileSync(join(reports, 'steps.tsv'), 'fixture\tfailed: exit code 1\n')
   const summary = await node('tools/ci/summary.mjs', reports)
   expect(summary).toMatch(/^retried: .* > process timeout\n {4}not within 20 ms: it serves$/m)
+  expect(summary).toContain('\n    Received: "stale"\n')
   expect(summary).toContain('\n3 retried after a timeout\n')
   expect(summary).toMatch(
     /^failed: .* unhandled error in test.* > stray rejection\n {4}Error: stray$/m,

@@ -18,3 +18,11 @@ test('every slow interop file exists, and is in a standard suite', () => {
   const commands = execFileSync(process.execPath, args, { cwd: root, encoding: 'utf8' })
   expect(commands).toContain(`--project interop ${files.join(' ')}`)
 })
+
+test.runIf(process.platform === 'linux')('every file that .ci/run samples exists', () => {
+  const script = readFileSync(join(root, '.ci/run'), 'utf8').replaceAll('\\\n', '')
+  const calls = script.match(/^sample_files \d+ test.*/gm) ?? []
+  expect(calls).not.toEqual([])
+  const check = ['sample_files() { shift; ls "$@"; }', ...calls].join('\n')
+  expect(() => execFileSync('bash', ['-ec', check], { cwd: root })).not.toThrow()
+})

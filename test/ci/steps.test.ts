@@ -66,6 +66,17 @@ linuxTest('each kind of failed step counts once, and later steps still run', asy
     ${PASSING_SUITE}`).result
   expect([lines.at(-1), code]).toEqual(['1 passed, 5 failed, 0 skipped', 1])
   expect(lines).toContain('failed: step foreground failed: exit code 3')
+  const afterFailures = lines.slice(lines.findLastIndex((line) => line.startsWith('failed: ')))
+  expect(afterFailures).toContainEqual(expect.stringMatching(/^\d+ s install, /))
+})
+
+linuxTest('sample_files keeps every Nth file, and reports the others as omitted', async () => {
+  const { result, read } = start(`TEST_SEED=4
+    sample_files 3 a b c d e f
+    echo "\${EXCLUDES[@]}" >"$REPORTS/excludes"`)
+  await result
+  expect(read('excludes')).toBe('--exclude=a --exclude=b --exclude=d --exclude=e')
+  expect(read('omitted.txt').match(/^\w(?= omitted)/gm)).toEqual(['a', 'b', 'd', 'e'])
 })
 
 linuxTest('the time limit stops the running step and fails the later ones', async () => {

@@ -1,7 +1,7 @@
 // Goal: the last line of .ci/run says `0 failed` only if everything passed. Method: the summary tool reads step outcomes and
 // vitest reports that the test writes.
 import { spawnSync } from 'node:child_process'
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
 
@@ -21,7 +21,7 @@ function report(status: string, ...tests: readonly string[]): string {
   return JSON.stringify({ testResults: [{ ...file, assertionResults }] })
 }
 
-function runSummary(steps: readonly Step[]): { lines: string[]; status: number | null } {
+function runSummary(steps: readonly Step[]) {
   mkdirSync(join(root, '.tmp'), { recursive: true })
   const directory = mkdtempSync(join(root, '.tmp/ci-summary-'))
   onTestFinished(() => rmSync(directory, { recursive: true }))
@@ -31,7 +31,8 @@ function runSummary(steps: readonly Step[]): { lines: string[]; status: number |
     if (json !== undefined) writeFileSync(join(directory, `${name}.json`), json)
   const tool = join(root, 'tools/ci/summary.mjs')
   const { stdout, status } = spawnSync(process.execPath, [tool, directory], { encoding: 'utf8' })
-  return { lines: stdout.trimEnd().split('\n'), status }
+  const omitted = readFileSync(join(directory, 'omitted.txt'), 'utf8').trimEnd().split('\n')
+  return { lines: stdout.trimEnd().split('\n'), status, omitted }
 }
 
 function summarize(...steps: readonly Step[]): readonly [string | undefined, number | null] {
@@ -63,13 +64,27 @@ test.each<readonly [string, Step, string]>([
 
 test('what is omitted to save time is reported apart from the skipped tests', () => {
   const crash = report('passed', 'skipped', 'passed').replace('"t"', '"(full run only) t"')
-  const { lines, status } = runSummary([
+  const { lines, status, omitted } = runSummary([
     ['crash', 'passed', crash],
     ['soak', 'omitted: too long'],
   ])
   expect([lines.at(-1), status]).toEqual(['1 passed, 0 failed, 0 skipped', 0])
-  expect(lines).toContain('[crash] a.test.ts: a sample of 1 of 2 tests')
-  expect(lines).toContain('soak omitted: too long')
+  expect(lines).toContainEqual(expect.stringMatching(/^1 tests and 1 files or steps were omitted/))
+  expect(omitted).toEqual([
+    'soak omitted: too long',
+    '[crash] a.test.ts: a sample of 1 of 2 tests',
+    '[crash] a.test.ts > (full run only) t',
+  ])
+})
+
+test('a failure shows the changes of its diff, and no stack frame of a library', () => {
+  const failed = JSON.parse(report('failed', 'failed'))
+  Object.assign(failed.testResults[0].assertionResults[0], {
+    failureMessages: ['wrong\n at x (/node_modules/chai/index.js:1:1)\n at a.test.ts:2:3'],
+    meta: { diff: `${'  far\n'.repeat(50)}  near\n\u001b[32m- 0\u001b[39m\n+ 1` },
+  })
+  const { lines } = runSummary([['unit', FAILED, JSON.stringify(failed)]])
+  expect(lines.join('\n')).toMatch(/> t\s+wrong\s+at a\.test\.ts:2:3\s+near\s+- 0\s+\+ 1\n/)
 })
 
 test('a run without any test fails', () => {

@@ -11,3 +11,8 @@ export function sampled<const Case>(cases: readonly Case[], count = 1): readonly
   reportOmitted(cases.filter((_, at) => !isChosen(at)))
   return cases.filter((_, at) => isChosen(at))
 }
+
+/** Like `sampled()`, with a third of the cases: for long tables whose rows each start a process. */
+export function sampledThird<const Case>(cases: readonly Case[]): readonly Case[] {
+  return sampled(cases, Math.ceil(cases.length / 3))
+}

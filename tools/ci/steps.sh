@@ -21,6 +21,8 @@ group=''
 priority=normal
 # The process ids of the background steps, by name.
 declare -A pending=()
+# The vitest arguments that exclude the files which `sample_files` has omitted.
+EXCLUDES=()
 
 kill_group() {
   [ -z "$group" ] || kill -KILL -- "-$group" 2>/dev/null
@@ -47,10 +49,20 @@ skip() { record "$1" "skipped: $2"; }
 # omit NAME REASON: a check that is left out to save time.
 omit() { record "$1" "omitted: $2"; }
 
+# sample_files N FILE...: keeps every Nth file, at an offset that the test seed chooses. Omits the others, and adds them to EXCLUDES.
+sample_files() {
+  local file position=$TEST_SEED
+  for file in "${@:2}"; do
+    ((position++ % $1 == 0)) && continue
+    omit "$file" 'too slow for CI'
+    EXCLUDES+=("--exclude=$file")
+  done
+}
+
 # setup NAME COMMAND...: runs a command in this session, where sudo can ask for a password.
 setup() {
   echo "=== $1"
-  "${@:2}"
+  tools/ci/timed.sh "$REPORTS/times.txt" normal "$@"
   record_exit "$1" $?
 }
 
@@ -105,8 +117,7 @@ wait_for() {
 # Waits for the remaining background steps, prints the summary and exits with its code.
 finish() {
   wait_for "${!pending[@]}"
-  echo '=== seconds each step took'
-  cat "$REPORTS/times.txt"
+  echo "$((SECONDS - STARTED)) s in total" >>"$REPORTS/times.txt"
   node tools/ci/summary.mjs "$REPORTS"
   exit
 }

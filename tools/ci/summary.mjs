@@ -2,7 +2,8 @@
  * Prints the summary of .ci/run, whose last line is `N passed, N failed, N skipped`. Exits with 1 unless N failed is 0.
  * Usage: node tools/ci/summary.mjs DIRECTORY
  *
- * DIRECTORY holds `steps.tsv`, with one line `NAME<tab>OUTCOME` per step, and the JSON report `NAME.json` of each vitest step.
+ * DIRECTORY holds `steps.tsv`, with one line `NAME<tab>OUTCOME` per step, the step times in `times.txt`, and the JSON report
+ * `NAME.json` of each vitest step.
  * OUTCOME is `passed`, `skipped: REASON`, `omitted: REASON` or `failed: REASON`.
  * A test is skipped if it could not run, and omitted if CI leaves it out to save time. The summary counts the two separately,
  * and writes their names to `skipped.txt` and `omitted.txt` in DIRECTORY.
@@ -10,6 +11,7 @@
  */
 import { existsSync, readFileSync, writeFileSync } from 'node:fs'
 import { join, relative } from 'node:path'
+import { stripVTControlCharacters } from 'node:util'
 
 /** CI installs everything that these suites need, so a skipped test in them is a failure. */
 const SUITES_WITHOUT_SKIPS = /^(interop|client-threads|crash)/
@@ -17,17 +19,36 @@ const SUITES_WITHOUT_SKIPS = /^(interop|client-threads|crash)/
 const FULL_RUN_ONLY = '(full run only)'
 const LISTED_MAX = 30
 const SLOWEST_FILES = 40
+/** After this many characters, failures are listed without their messages. Often only the last 20 kB of a log are kept. */
+const DETAILS_LENGTH_MAX = 10_000
 const MESSAGE_LINES = 12
+const DIFF_LINES = 24
+const LINE_LENGTH_MAX = 300
+const LIBRARY_FRAME = /^\s+at .*(node_modules|\bnode:|<anonymous>\)$)/
 
 const results = { passed: [], skipped: [], omitted: [], retried: [], failed: [] }
 const durations = []
 /** The titles of the skipped tests, by suite and file. */
 const skippedByFile = new Map()
-/** One line for each file with omitted tests, and for each omitted step. */
+/** One line for each file with omitted tests. */
 const samples = []
+const omittedSteps = []
 
-const withMessage = (title, message) =>
-  [title, ...message.split('\n').slice(0, MESSAGE_LINES)].join('\n    ')
+const linesOf = (text) => stripVTControlCharacters(text).split('\n')
+
+/** A short diff, or the changed lines of a long one, each with one line of context. */
+function changesIn(diff) {
+  const lines = linesOf(diff).filter((line) => line !== '')
+  if (lines.length <= DIFF_LINES) return lines
+  const isChanged = (at) => /^[+-]/.test(lines[at] ?? '')
+  return lines.filter((_, at) => [at - 1, at, at + 1].some(isChanged))
+}
+
+function withMessage(title, message, diff = '') {
+  const own = linesOf(message).filter((line) => !LIBRARY_FRAME.test(line))
+  const lines = [...own.slice(0, MESSAGE_LINES), ...changesIn(diff).slice(0, DIFF_LINES)]
+  return [title, ...lines.map((line) => line.slice(0, LINE_LENGTH_MAX))].join('\n    ')
+}
 
 function countSkipped(file, title) {
   results.skipped.push(`${file} > ${title}`)
@@ -45,7 +66,7 @@ function countFile(suite, { name, status, message, assertionResults, startTime, 
     if (retriedAfter !== undefined) results.retried.push(withMessage(title, retriedAfter))
     if (test.status === 'passed') results.passed.push(title)
     else if (test.status === 'failed')
-      results.failed.push(withMessage(title, test.failureMessages.join('\n')))
+      results.failed.push(withMessage(title, test.failureMessages.join('\n'), test.meta?.diff))
     else if (title.includes(FULL_RUN_ONLY)) results.omitted.push(title)
     else if (status !== 'failed' && SUITES_WITHOUT_SKIPS.test(suite))
       results.failed.push(withMessage(title, 'skipped, but CI must run this test'))
@@ -82,7 +103,7 @@ function countStep(directory, line) {
   const report = join(directory, `${name}.json`)
   if (existsSync(report)) countReport(name, report)
   if (outcome.startsWith('skipped')) countSkipped('steps', `${name} ${outcome}`)
-  else if (outcome.startsWith('omitted')) samples.push(`${name} ${outcome}`)
+  else if (outcome.startsWith('omitted')) omittedSteps.push(`${name} ${outcome}`)
   else if (outcome !== 'passed' && results.failed.length === failedBefore)
     results.failed.push(`step ${name} ${outcome}`)
 }
@@ -95,9 +116,10 @@ if (results.passed.length === 0 && results.failed.length === 0) results.failed.p
 const skippedFile = join(directory, 'skipped.txt')
 writeFileSync(skippedFile, results.skipped.map((line) => `${line}\n`).join(''))
 const omittedFile = join(directory, 'omitted.txt')
-writeFileSync(omittedFile, results.omitted.map((line) => `${line}\n`).join(''))
-console.log('=== omitted to save time')
-for (const line of samples) console.log(line)
+writeFileSync(
+  omittedFile,
+  [...omittedSteps, ...samples, ...results.omitted].map((line) => `${line}\n`).join(''),
+)
 console.log('=== skipped, because they could not run')
 for (const [file, titles] of skippedByFile) {
   console.log(`${file}: ${titles.length} skipped`)
@@ -108,14 +130,23 @@ for (const [file, titles] of skippedByFile) {
 console.log('=== slowest files, in seconds')
 durations.sort((one, other) => other.seconds - one.seconds)
 for (const { seconds, file } of durations.slice(0, SLOWEST_FILES)) console.log(seconds, file)
-// Failures come last, because often only the end of a log is kept.
+// Failures and step times come last, because often only the end of a log is kept.
 for (const kind of ['retried', 'failed']) {
-  for (const line of results[kind].slice(0, LISTED_MAX)) console.log(`${kind}: ${line}`)
+  let printedLength = 0
+  for (const entry of results[kind].slice(0, LISTED_MAX)) {
+    console.log(`${kind}: ${printedLength < DETAILS_LENGTH_MAX ? entry : entry.split('\n')[0]}`)
+    printedLength += entry.length
+  }
   if (results[kind].length > LISTED_MAX)
     console.log(`and ${results[kind].length - LISTED_MAX} more ${kind}`)
 }
+const timesFile = join(directory, 'times.txt')
+if (existsSync(timesFile))
+  console.log(`=== step times\n${readFileSync(timesFile, 'utf8').trimEnd()}`)
 const { passed, failed, skipped, omitted, retried } = results
-console.log(`${omitted.length} tests outside the samples were omitted, listed in ${omittedFile}`)
+console.log(
+  `${omitted.length} tests and ${omittedSteps.length} files or steps were omitted to save time, listed in ${omittedFile}`,
+)
 console.log(`${retried.length} retried after a timeout`)
 console.log(`To reproduce the random inputs: TEST_SEED=${process.env.TEST_SEED} EXAMPLES=all`)
 console.log(`${passed.length} passed, ${failed.length} failed, ${skipped.length} skipped`)

@@ -1,8 +1,9 @@
 import { writeFileSync } from 'node:fs'
 
 /**
- * A vitest reporter that saves the unhandled errors for the summary, because the JSON report omits
- * them. With `--outputFile.json=FILE`, it writes them to `FILE.unhandled`.
+ * A vitest reporter that saves what the summary needs and the JSON report omits. With
+ * `--outputFile.json=FILE`, it writes the unhandled errors to `FILE.unhandled`. It also copies the
+ * diffs of failed assertions to each test's `meta`, which the JSON report includes.
  */
 export default class UnhandledReporter {
   #path = ''
@@ -10,6 +11,12 @@ export default class UnhandledReporter {
   /** @param {{ config: { outputFile: { json: string } } }} vitest */
   onInit({ config }) {
     this.#path = `${config.outputFile.json}.unhandled`
+  }
+
+  /** @param {import('vitest/node').TestCase} test */
+  onTestCaseResult(test) {
+    const diffs = test.result().errors?.flatMap(({ diff }) => diff ?? []) ?? []
+    if (diffs.length > 0) Object.assign(test.meta(), { diff: diffs.join('\n') })
   }
 
   /**

@@ -11,7 +11,7 @@ const USAGE = `usage: npm run release-check                          run every s
        npm run release-check -- SUITE...              run these suites again
        npm run release-check -- SUITE -- ARGUMENT...  run a suite with its own arguments, and save no result
        npm run release-check -- --restart             discard all results first
-       npm run release-check -- --list                print and judge the results, and run nothing`
+       npm run release-check -- --list                describe the suites, judge the results, and run nothing`
 
 const OPTIONS = ['--all', '--keep-going', '--list', '--restart', '--help']
 
@@ -70,6 +70,13 @@ async function runSuite(
 
 /** Only an optional suite that is not in `names` may be skipped. */
 const isRequired = (suite, names) => !suite.isOptional || names.includes(suite.name)
+
+function printDescriptions(suites) {
+  const width = Math.max(...suites.map(({ name }) => name.length))
+  for (const { name, description = '', isOptional } of suites)
+    console.log(`${name.padEnd(width)}  ${isOptional ? 'optional: ' : ''}${description}`)
+  console.log()
+}
 
 /** Prints the table, and returns the exit code. */
 function printTable(suites, results, names) {
@@ -131,7 +138,10 @@ export async function releaseCheck(allSuites, directory, words) {
     names.length > 0 ? names.includes(name) : has('--all') || !isOptional,
   )
   const stateFile = join(directory, 'state.json')
-  if (has('--list')) return printTable(suites, readState(stateFile).results, names)
+  if (has('--list')) {
+    printDescriptions(names.length > 0 ? suites : allSuites)
+    return printTable(suites, readState(stateFile).results, names)
+  }
 
   fs.mkdirSync(directory, { recursive: true })
   if (has('--restart')) fs.rmSync(stateFile, { force: true })

@@ -1,6 +1,7 @@
 /**
  * The suites of `npm run release-check`. The runner starts the shortest first.
  *
+ * `description` is printed by --list, and names the packages that tools/ci/install-packages.sh does not install.
  * `command` is a bash command, in which "$@" stands for the suite's own arguments. `minutes` is a rough duration on 2 vCPUs.
  * `needs` lists `root`, programs on the PATH, and paths. `files` lists the suite's own files by the start of their paths; the
  * files that they import count too. An `isHeavy` suite keeps the CPU busy and has no tight deadline, so it runs alongside the
@@ -23,15 +24,14 @@ const floods = `MEMORY_CGROUP=required FLOOD_FACTOR=10 ${vitest('memory', 'test/
 const THREADS = 'INTEROP_CLIENT_THREADS=2'
 const fuzz = (cases) =>
   `FUZZ_CASES=${cases} INTEROP_LONG=true ${vitest('unit', '--testTimeout=3600000 test/suites/fuzz test/net/grpc/fuzz.test.ts test/member/tenants/tenant-model.test.ts')}`
-/** CI runs only one of these files. */
-const SLOW_INTEROP = readFileSync(
-  new URL('../../test/suites/interop/slow-files.txt', import.meta.url),
-  'utf8',
-).replace(/\s+/g, ' ')
-/** CI runs only one case of each. */
-const LONG_INTEROP = 'cluster/downgrade-abandoned storage/export-survivor'
-/** The files of which CI runs a sample of the cases. The suite `shutdown` has the excluded one. */
-const SAMPLED_INTEROP = `$(grep -rlF 'sampled(' test/suites/interop --include='*.test.ts' --exclude-dir=graceful-shutdown)`
+/** CI runs only a few of the files in this list. */
+const SLOW_LIST = 'test/suites/interop/slow-files.txt'
+const SLOW_INTEROP = readFileSync(new URL(`../../${SLOW_LIST}`, import.meta.url), 'utf8').replace(
+  /\s+/g,
+  ' ',
+)
+/** The files of which CI runs a sample of the cases. The suites `shutdown` and `slow-interop` have the excluded ones. */
+const SAMPLED_INTEROP = `$(grep -rlF support/sampled.js test/suites/interop --include='*.test.ts' --exclude-dir=graceful-shutdown | grep -vxFf ${SLOW_LIST})`
 /** The newest release of each line between the oldest and the image's, and one that discards the intermediate CAs of clients. */
 const TLS_NODES = '22 24 24.21.0'
 const TLS_TESTS = '--project slow test/platform/tls test/net/peer/peer-tls.test.ts'
@@ -72,10 +72,11 @@ const CGROUP_V2 = '/sys/fs/cgroup/cgroup.subtree_control'
 const MEMORY_CGROUP = ['root', existsSync(CGROUP_V2) ? CGROUP_V2 : '/sys/fs/cgroup/memory']
 const CONTAINERS = ['root', 'podman', 'runc', 'iptables', 'mmdebstrap']
 
-/** Together, they take about four hours. */
+/** Together, they take about four and a half hours. */
 const STANDARD = [
   {
     name: 'e2e',
+    description: "etcd's end-to-end tests against this project's programs",
     minutes: 31,
     files: ['test/suites/external/e2e', ...GO_SUITE_FILES],
     needs: [...GO_SUITE, 'etcd-3.6', 'etcdctl-3.6'],
@@ -83,6 +84,7 @@ const STANDARD = [
   },
   {
     name: 'robustness',
+    description: "etcd's robustness suite, which looks for lost writes and incorrect watches",
     minutes: 4,
     files: ['test/suites/external/robustness', ...GO_SUITE_FILES],
     needs: GO_SUITE,
@@ -90,6 +92,7 @@ const STANDARD = [
   },
   {
     name: 'faults',
+    description: 'ten minutes of the fault test',
     minutes: 10,
     files: FAULT_FILES,
     needs: ETCD,
@@ -97,6 +100,7 @@ const STANDARD = [
   },
   {
     name: 'memory',
+    description: 'load and restarts under a memory limit of 512 MiB',
     minutes: 4,
     files: ['test/suites/memory/small-memory.test.ts'],
     needs: MEMORY_CGROUP,
@@ -104,6 +108,7 @@ const STANDARD = [
   },
   {
     name: 'floods',
+    description: 'request floods under a memory limit of 512 MiB',
     minutes: 4,
     files: ['test/suites/memory/floods-'],
     needs: MEMORY_CGROUP,
@@ -111,6 +116,7 @@ const STANDARD = [
   },
   {
     name: 'shutdown',
+    description: 'every case of the graceful shutdown test, without and with client threads',
     minutes: 3,
     files: ['test/suites/interop/api/graceful-shutdown/'],
     needs: ['etcdctl'],
@@ -118,6 +124,7 @@ const STANDARD = [
   },
   {
     name: 'robustness-threads',
+    description: 'robustness with two client threads',
     minutes: 4,
     files: ['test/suites/external/robustness', ...GO_SUITE_FILES],
     needs: GO_SUITE,
@@ -125,6 +132,7 @@ const STANDARD = [
   },
   {
     name: 'memory-threads',
+    description: 'memory with two client threads and a limit of 1 GiB',
     minutes: 4,
     files: ['test/suites/memory/small-memory.test.ts'],
     needs: MEMORY_CGROUP,
@@ -133,6 +141,7 @@ const STANDARD = [
   },
   {
     name: 'floods-threads',
+    description: 'floods with two client threads and a limit of 1 GiB',
     minutes: 8,
     files: ['test/suites/memory/floods-'],
     needs: MEMORY_CGROUP,
@@ -140,6 +149,8 @@ const STANDARD = [
   },
   {
     name: 'watches',
+    description:
+      'large watch events, deletions and the runbook for low memory, under a memory limit',
     minutes: 22,
     files: [
       'test/suites/memory/deletion-',
@@ -151,12 +162,14 @@ const STANDARD = [
   },
   {
     name: 'installation',
+    description: 'every installation method, on every supported Node.js version',
     minutes: 9,
     files: [],
     command: 'tools/package/install-ways.sh "$@"',
   },
   {
     name: 'minio',
+    description: "backups to MinIO; needs conda-forge's minio-server minio-client",
     minutes: 3,
     files: ['test/suites/interop/storage/minio'],
     needs: ['minio', 'mc'],
@@ -164,6 +177,8 @@ const STANDARD = [
   },
   {
     name: 'packages',
+    description:
+      "the archive, a git URL and the Debian package; needs Debian's systemd-container mmdebstrap",
     minutes: 2,
     files: [
       'test/suites/packaging/archive',
@@ -176,6 +191,7 @@ const STANDARD = [
   },
   {
     name: 'simulation',
+    description: 'all regression seeds and known bugs of the simulator',
     minutes: 15,
     files: ['test/suites/simulation/'],
     isHeavy: true,
@@ -183,6 +199,7 @@ const STANDARD = [
   },
   {
     name: 'damage',
+    description: 'every case of the damage test',
     minutes: 43,
     files: ['test/suites/crash/corruption'],
     isHeavy: true,
@@ -190,6 +207,7 @@ const STANDARD = [
   },
   {
     name: 'upgrades',
+    description: 'upgrades from and rollbacks to all earlier releases',
     minutes: 5,
     files: ['test/suites/release/', 'docs/reference/', 'docs/man/', ...RELEASE_FILES],
     needs: ETCD,
@@ -197,13 +215,16 @@ const STANDARD = [
   },
   {
     name: 'slow-interop',
-    minutes: 5,
+    description: 'all of test/suites/interop/slow-files.txt, including downgrades and etcd 2.3',
+    minutes: 12,
     files: ['test/suites/interop/', 'test/suites/external/'],
     // Without `needs`, one missing program fails its own file instead of skipping all files.
-    command: `INTEROP_LONG=true INTEROP_WORKERS=\${INTEROP_WORKERS:-2} ${vitest('interop', SLOW_INTEROP + LONG_INTEROP)}`,
+    command: `INTEROP_LONG=true INTEROP_WORKERS=\${INTEROP_WORKERS:-2} ${vitest('interop', SLOW_INTEROP)}`,
   },
   {
     name: 'docker',
+    description:
+      "the image under a private Docker daemon: setups for other etcd images, Testcontainers and upgrades; needs Debian's docker.io docker-compose mmdebstrap",
     minutes: 12,
     files: ['test/suites/packaging/docker', 'test/suites/packaging/support/'],
     needs: [
@@ -221,14 +242,46 @@ const STANDARD = [
   },
   {
     name: 'unit',
+    description: "all unit tests, on the image's Node.js",
     minutes: 2,
     files: EVERY_FILE,
     needs: ['.tmp/node/image/bin/node'],
     command: `PATH="$PWD/.tmp/node/image/bin:$PATH" ${vitest('unit', '--project slow --project alone')}`,
   },
-  { name: 'fuzz', minutes: 1, files: FUZZ_FILES, command: fuzz(200_000) },
+  {
+    name: 'integration',
+    description: 'all integration tests',
+    minutes: 4,
+    files: EVERY_FILE,
+    command: `EXAMPLES=all ${vitest('integration')}`,
+  },
+  {
+    name: 'crash',
+    description: 'the crash tests that damage and faults do not run',
+    minutes: 4,
+    files: ['test/suites/crash/', 'test/suites/external/go-client'],
+    needs: ['root', ...ETCD, 'go-client'],
+    command: vitest('crash', "--exclude='test/suites/crash/{corruption/**,faults.test.ts}'"),
+  },
+  {
+    name: 'history',
+    description: 'compaction under pressure, under a memory limit of 512 MiB',
+    minutes: 2,
+    files: ['test/suites/memory/history-'],
+    needs: MEMORY_CGROUP,
+    command: `MEMORY_CGROUP=required ${vitest('memory', 'test/suites/memory/history-in-little-memory.test.ts')}`,
+  },
+  {
+    name: 'fuzz',
+    description: 'a long run of the fuzzers and of the model test of tenants',
+    minutes: 1,
+    files: FUZZ_FILES,
+    command: fuzz(200_000),
+  },
   {
     name: 'arm64',
+    description:
+      "the arm64 archive under emulation; needs Debian's qemu-user libstdc++6-arm64-cross libatomic1-arm64-cross",
     minutes: 2,
     files: ['test/suites/packaging/arm64', 'test/suites/packaging/support/'],
     needs: [
@@ -240,6 +293,8 @@ const STANDARD = [
   },
   {
     name: 'windows',
+    description:
+      "a fresh checkout under Wine, with the unit tests that depend on the operating system; needs x86-64 and Debian's wine wine64 binutils",
     minutes: 4,
     files: ['test/'],
     needs: ['wine', 'wineserver', 'ld', 'git'],
@@ -247,6 +302,8 @@ const STANDARD = [
   },
   {
     name: 'full-restarts',
+    description:
+      'restarts and snapshots of a member that each shape of data has filled, under a memory limit',
     minutes: 20,
     files: ['test/suites/memory/restart-when-full'],
     needs: MEMORY_CGROUP,
@@ -256,6 +313,7 @@ const STANDARD = [
   },
   {
     name: 'browsers',
+    description: "the web console; needs Debian's firefox-esr webkit2gtk-driver xvfb",
     minutes: 10,
     files: ['test/suites/browsers/'],
     needs: ['etcdctl', 'chromium', 'firefox-esr', 'WebKitWebDriver', 'Xvfb'],
@@ -263,13 +321,15 @@ const STANDARD = [
   },
   {
     name: 'sampled-interop',
-    minutes: 20,
+    description: 'every case of the interop files of which CI runs a sample',
+    minutes: 25,
     files: INTEROP_FILES,
     needs: INTEROP_PROGRAMS,
     command: `INTEROP_WORKERS=\${INTEROP_WORKERS:-2} ${vitest('interop', SAMPLED_INTEROP)}`,
   },
   {
     name: 'manual',
+    description: 'all commands in the manual',
     minutes: 8,
     files: ['README.md', 'docs/', 'examples/', 'tools/check/docs/', 'tools/check/run-docs.mjs'],
     needs: ['root', 'git', 'ip', 'curl', 'openssl', '/usr/bin/etcd'],
@@ -277,6 +337,8 @@ const STANDARD = [
   },
   {
     name: 'node-versions',
+    description:
+      'the slow, integration and HTTP interop tests on the oldest Node.js, and the TLS tests on Node.js 22 and 24',
     minutes: 8,
     files: EVERY_FILE,
     needs: [...ETCD, 'h2spec'],
@@ -291,12 +353,14 @@ const STANDARD = [
 const OPTIONAL = [
   {
     name: 'soak',
+    description: 'three members for two hours, or for SOAK_SECONDS',
     minutes: 120,
     files: ['test/suites/soak/', 'bench/lib/'],
     command: 'node test/suites/soak/soak.mjs "$@"',
   },
   {
     name: 'faults-long',
+    description: 'an hour of the fault test',
     minutes: 60,
     files: FAULT_FILES,
     needs: ETCD,
@@ -304,14 +368,22 @@ const OPTIONAL = [
   },
   {
     name: 'memory-long',
+    description: 'memory with ten rounds',
     minutes: 20,
     files: ['test/suites/memory/small-memory.test.ts'],
     needs: MEMORY_CGROUP,
     command: memory(10),
   },
-  { name: 'fuzz-long', minutes: 20, files: FUZZ_FILES, command: fuzz(1_000_000) },
+  {
+    name: 'fuzz-long',
+    description: 'fuzz with five times the inputs',
+    minutes: 20,
+    files: FUZZ_FILES,
+    command: fuzz(1_000_000),
+  },
   {
     name: 'faults-kills',
+    description: 'the fault test with 200 kills',
     minutes: 15,
     files: FAULT_FILES,
     needs: ETCD,
@@ -319,6 +391,7 @@ const OPTIONAL = [
   },
   {
     name: 'faults-versions',
+    description: 'the fault test with members of the last release and etcd 3.7',
     minutes: 10,
     files: [...FAULT_FILES, ...RELEASE_FILES],
     needs: ETCD,
@@ -326,6 +399,7 @@ const OPTIONAL = [
   },
   {
     name: 'outages',
+    description: 'ten minutes of outages under a Go client',
     minutes: 10,
     files: ['test/suites/crash/outages', 'test/suites/external/go-client'],
     needs: ['etcdctl', 'go-client'],
@@ -333,6 +407,7 @@ const OPTIONAL = [
   },
   {
     name: 'interop',
+    description: 'every interop test, with the cases of INTEROP_LONG',
     minutes: 90,
     files: INTEROP_FILES,
     needs: INTEROP_PROGRAMS,
@@ -340,6 +415,8 @@ const OPTIONAL = [
   },
   {
     name: 'interop-threads',
+    description:
+      'every interop file with two client threads; run it if src/net, src/api or src/server has changed',
     minutes: 60,
     files: INTEROP_FILES,
     needs: INTEROP_PROGRAMS,
@@ -347,12 +424,15 @@ const OPTIONAL = [
   },
   {
     name: 'simulation-coverage',
+    description:
+      'the nightly seeds of the simulator, which must reach every fault and coverage marker',
     minutes: 20,
     files: ['test/suites/simulation/'],
     command: 'npm run sim -- --nightly "$@"',
   },
   {
     name: 'differential',
+    description: '100 scripts of the differential test',
     minutes: 20,
     files: ['test/suites/interop/differential'],
     needs: ['etcd-3.7'],
@@ -360,6 +440,7 @@ const OPTIONAL = [
   },
   {
     name: 'odd-input',
+    description: 'that no unusual string or number stops a member or keeps it from starting',
     minutes: 20,
     files: ['test/suites/interop/odd-input'],
     needs: ['etcd-3.7'],
@@ -367,6 +448,7 @@ const OPTIONAL = [
   },
   {
     name: 'bbolt',
+    description: "the bbolt reader with corrupt files, and the writer against Go's reader",
     minutes: 20,
     files: ['test/store/bolt/', 'test/suites/interop/storage/bolt-stores'],
     needs: ['etcdutl-3.7'],
@@ -375,6 +457,8 @@ const OPTIONAL = [
   },
   {
     name: 'packaging',
+    description:
+      "the archive, a git URL, etcd's systemd units, the Debian package and the image; needs Debian's systemd-container podman runc netavark aardvark-dns iptables mmdebstrap",
     minutes: 15,
     files: ['test/suites/packaging/'],
     needs: [...CONTAINERS, 'systemd-nspawn', 'etcd'],
@@ -382,6 +466,8 @@ const OPTIONAL = [
   },
   {
     name: 'kubernetes',
+    description:
+      "the image and the Helm chart on a real cluster; needs the packages of packaging, and conda-forge's kubernetes-helm=3 on the PATH as helm-3",
     minutes: 60,
     files: ['test/suites/kubernetes/', 'docs/operate/kubeadm.md', 'docs/operate/kubernetes.md'],
     needs: [...CONTAINERS, 'nft', 'micromamba', 'go', 'helm', 'helm-3', 'etcd-3.6'],
@@ -389,6 +475,8 @@ const OPTIONAL = [
   },
   {
     name: 'other-projects',
+    description:
+      "the etcd tests of Cilium, CoreDNS, go-kit, Terraform, valkeyrie, Vault, Vitess and Rust's etcd-client; needs Debian's libprotobuf-dev",
     minutes: 40,
     files: ['test/suites/external/other-projects', ...GO_SUITE_FILES],
     needs: [...GO_SUITE, 'cargo', 'protoc'],
@@ -396,6 +484,7 @@ const OPTIONAL = [
   },
   {
     name: 'examples',
+    description: 'lints the systemd, Docker, Compose and Kubernetes examples, without running them',
     minutes: 1,
     files: ['tools/check/lint-examples.sh'],
     needs: ['systemd-analyze', 'docker-compose', 'python3'],
@@ -403,6 +492,7 @@ const OPTIONAL = [
   },
   {
     name: 'mutants',
+    description: 'the unit tests themselves, by mutation',
     minutes: 60,
     files: ['test/', 'tools/check/mutants/'],
     command: '[ $# -gt 0 ] || set -- --sample 150; node tools/check/mutants/run.mjs "$@"',

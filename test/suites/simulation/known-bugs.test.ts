@@ -7,7 +7,7 @@ import { findBug } from './known-bugs/find-bug.js'
 // members; a suitable checker must detect each within the first seeds. `npm run sim --
 // --known-bugs` tries up to 500 seeds; known-bugs.jsonl has its latest results.
 const SEEDS = 20
-const SAMPLED_BUGS = 12
+const SAMPLED_BUGS = 4
 
 describe('the simulator detects injected bugs', () => {
   test('there are at least 40, with unique names', () => {

@@ -32,7 +32,7 @@ vi.mock('../../../../src/store/wal/record.js', async (original) => ({
 }))
 vi.stubEnv('ETCD_TEST_SEGMENT_BYTES', '900')
 
-const SAMPLE_PER_DIRECTORY = 20
+const SAMPLE_PER_DIRECTORY = 8
 const EXIT_DATA_LOST = 7
 const RECURSIVE = { recursive: true, force: true }
 

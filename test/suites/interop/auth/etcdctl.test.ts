@@ -4,6 +4,7 @@
 
 import { beforeAll, expect, test } from 'vitest'
 import { describeFullRun } from '../../../support/omitted.js'
+import { sampled } from '../../../support/sampled.js'
 import { ETCDCTL_35, ETCDCTL_36, ETCDCTL_37 } from '../support/member-process.js'
 import { freePort } from '../support/ports.js'
 import { describeWith } from '../support/requirements.js'
@@ -77,9 +78,12 @@ const byRoot: readonly Step[] = [
 ]
 
 describeWith(['etcd-3.7', 'etcdctl', 'etcdctl-3.5', 'daemon'], 'authentication', () => {
-  describeWith(['daemon'], 'by etcdctl 3.4', () => compare(undefined, plain()))
-  describeWith(['daemon', 'etcdctl-3.7'], 'by etcdctl 3.7', () => compare(ETCDCTL_37, STATUS))
   // Each session takes as long as dozens of other tests.
+  for (const { title, program, more } of sampled([
+    { title: 'by etcdctl 3.4', program: undefined, more: plain() },
+    { title: 'by etcdctl 3.7', program: ETCDCTL_37, more: STATUS },
+  ]))
+    describeWith(['daemon', 'etcdctl-3.7'], title, () => compare(program, more))
   describeFullRun(process.env.INTEROP_LONG === 'true', () => {
     describeWith(['daemon'], 'by etcdctl 3.5', () => compare(ETCDCTL_35, STATUS))
     describeWith(['daemon', 'etcdctl-3.6'], 'by etcdctl 3.6', () => compare(ETCDCTL_36, STATUS))

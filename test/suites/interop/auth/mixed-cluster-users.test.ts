@@ -2,20 +2,22 @@
 // all enforce them. Method: in a cluster of two etcd versions and ours, each member creates a user
 // and a role; with authentication enabled, users write through each member; then HashKV must agree.
 import { afterAll, beforeAll, expect, test } from 'vitest'
+import { sampled } from '../../../support/sampled.js'
 import { Cluster } from '../support/cluster.js'
 import { logsOnFailure } from '../support/logs-on-failure.js'
 import type { MemberKind, MemberProcess } from '../support/member-process.js'
 import { describeWith } from '../support/requirements.js'
 import { until } from '../support/until.js'
 
-describeWith(['etcd', 'etcd-3.5', 'etcdctl', 'daemon'], 'users in a mixed cluster', () =>
-  users(['etcd', 'etcd-3.5', 'ours']),
-)
-describeWith(
-  ['etcd-3.5', 'etcd-3.6', 'etcdctl', 'daemon'],
-  'users in a cluster with etcd 3.5 and 3.6',
-  () => users(['etcd-3.5', 'etcd-3.6', 'ours']),
-)
+for (const theirs of sampled([
+  ['etcd', 'etcd-3.5'],
+  ['etcd-3.5', 'etcd-3.6'],
+]))
+  describeWith(
+    [...theirs, 'etcdctl', 'daemon'],
+    `users in a cluster with ${theirs.join(' and ')}`,
+    () => users([...theirs, 'ours']),
+  )
 
 function users(kinds: readonly MemberKind[]): void {
   let cluster: Cluster
@@ -76,7 +78,7 @@ function users(kinds: readonly MemberKind[]): void {
   })
 }
 
-for (const theirs of ['etcd', 'etcd-3.5'] as const)
+for (const theirs of sampled(['etcd', 'etcd-3.5']))
   describeWith([theirs, 'etcdctl', 'daemon'], `tokens in a cluster with ${theirs}`, () => {
     let cluster: Cluster
     logsOnFailure(() => cluster)

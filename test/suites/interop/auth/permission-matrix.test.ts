@@ -5,6 +5,7 @@ import { generateKeyPairSync } from 'node:crypto'
 import { rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
+import { sampled } from '../../../support/sampled.js'
 import { AuthAsker } from '../support/clients/auth-request.js'
 import { Cluster, temporaryDirectory } from '../support/cluster.js'
 import { describeWith } from '../support/requirements.js'
@@ -107,7 +108,7 @@ describe('the permission matrix', () => {
   })
 })
 
-for (const kind of ['etcd-3.7', 'etcd'] as const)
+for (const kind of sampled(['etcd-3.7', 'etcd']))
   describeWith(['daemon', kind], `permissions compared with ${kind}`, () => {
     describe.each([
       ['simple', 'simple'],

@@ -5,6 +5,7 @@
 import { spawnSync } from 'node:child_process'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
+import { sampled } from '../../../support/sampled.js'
 import { etcdctl, mustEtcdctl, TIMEOUT_FLAGS } from '../support/etcdctl.js'
 import { freePlace, loneMembers, type Place, serves } from '../support/lone-members.js'
 import { ETCDCTL_35, ETCDUTL_35 } from '../support/member-process.js'
@@ -90,11 +91,13 @@ describeWith(
       expect(status).toContain('Authentication Status: true\nAuthRevision: 7')
     })
 
-    test.each([
-      ['etcd-3.5', 'ours'],
-      ['ours', 'etcd-3.5'],
-      ['ours', 'ours'],
-    ] as const)('stays protected when a backup of %s is restored on %s', async (from, to) => {
+    test.each(
+      sampled([
+        ['etcd-3.5', 'ours'],
+        ['ours', 'etcd-3.5'],
+        ['ours', 'ours'],
+      ]),
+    )('stays protected when a backup of %s is restored on %s', async (from, to) => {
       const at = await freePlace()
       const saved = await start(from, `${from}-to-${to}`, at)
       await protect(at)

@@ -48,18 +48,17 @@ describeWith(['daemon', 'etcd', 'etcd-3.5', 'etcdctl'], 'corruption', () => {
   const alarms = (of: Cluster): Promise<string> => of.ctl(['alarm', 'list'])
 
   test.each<{ kinds: readonly MemberKind[]; leader: number; damaged: number }>([
-    { kinds: ['ours', 'ours', 'ours'], leader: 0, damaged: 1 },
-    // The leader that runs the check is itself the corrupt member.
-    { kinds: ['ours', 'ours', 'ours'], leader: 0, damaged: 0 },
-    ...sampled(
-      [
-        { kinds: ['ours', 'etcd', 'etcd'], leader: 0, damaged: 1 },
-        { kinds: ['etcd', 'ours', 'ours'], leader: 0, damaged: 1 },
-        { kinds: ['ours', 'etcd-3.5', 'etcd-3.5'], leader: 0, damaged: 1 },
-        { kinds: ['etcd-3.5', 'ours', 'ours'], leader: 0, damaged: 1 },
-      ],
-      2,
-    ),
+    ...sampled([
+      { kinds: ['ours', 'ours', 'ours'], leader: 0, damaged: 1 },
+      // The leader that runs the check is itself the corrupt member.
+      { kinds: ['ours', 'ours', 'ours'], leader: 0, damaged: 0 },
+    ]),
+    ...sampled([
+      { kinds: ['ours', 'etcd', 'etcd'], leader: 0, damaged: 1 },
+      { kinds: ['etcd', 'ours', 'ours'], leader: 0, damaged: 1 },
+      { kinds: ['ours', 'etcd-3.5', 'etcd-3.5'], leader: 0, damaged: 1 },
+      { kinds: ['etcd-3.5', 'ours', 'ours'], leader: 0, damaged: 1 },
+    ]),
   ])('the leader finds the corrupt member: %o', async ({ kinds, leader, damaged }) => {
     const of = await started(kinds, PERIODIC)
     const [leading, bad] = [of.members[leader], of.members[damaged]]
@@ -108,10 +107,9 @@ describeWith(['daemon', 'etcd', 'etcd-3.5', 'etcdctl'], 'corruption', () => {
     expect(await alarms(of)).toBe('')
   })
 
-  test.each<{ kinds: readonly MemberKind[] }>([
-    { kinds: ['ours', 'ours', 'ours'] },
-    { kinds: ['ours', 'etcd-3.5', 'etcd-3.5'] },
-  ])('compaction hashes also reveal a corrupt member: %o', async ({ kinds }) => {
+  test.each<{ kinds: readonly MemberKind[] }>(
+    sampled([{ kinds: ['ours', 'ours', 'ours'] }, { kinds: ['ours', 'etcd-3.5', 'etcd-3.5'] }]),
+  )('compaction hashes also reveal a corrupt member: %o', async ({ kinds }) => {
     const of = await started(kinds, COMPACTIONS)
     const [leading, bad] = of.members
     if (leading === undefined || bad === undefined) throw new Error('no such member')

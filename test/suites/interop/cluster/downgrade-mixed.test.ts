@@ -2,6 +2,7 @@
 // queries each member of mixed clusters; then a 3.6 cluster with a learner is downgraded to 3.5 as
 // etcd's manual describes, with our members starting on etcd's directories.
 import { afterEach, expect, test } from 'vitest'
+import { sampled } from '../../../support/sampled.js'
 import { Cluster } from '../support/cluster.js'
 import { etcdctl } from '../support/etcdctl.js'
 import { logsOnFailure } from '../support/logs-on-failure.js'
@@ -44,10 +45,12 @@ describeWith(
      * lower it at once.
      */
     const AFTER = '3.5'
-    test.each<{ kinds: readonly MemberKind[]; by: '3.6' | '3.7'; at: string; to: string }>([
-      { kinds: ['ours', 'etcd-3.5', 'etcd-3.6'], by: '3.6', at: '3.5', to: '3.4' },
-      { kinds: ['ours', 'etcd-3.6', 'etcd-3.7'], by: '3.7', at: '3.6', to: '3.5' },
-    ])('$kinds respond alike to etcdctl $by', async ({ kinds, by, at: version, to }) => {
+    test.each<{ kinds: readonly MemberKind[]; by: '3.6' | '3.7'; at: string; to: string }>(
+      sampled([
+        { kinds: ['ours', 'etcd-3.5', 'etcd-3.6'], by: '3.6', at: '3.5', to: '3.4' },
+        { kinds: ['ours', 'etcd-3.6', 'etcd-3.7'], by: '3.7', at: '3.6', to: '3.5' },
+      ]),
+    )('$kinds respond alike to etcdctl $by', async ({ kinds, by, at: version, to }) => {
       const of = await Cluster.start({ name: 'downgrade', kinds })
       cluster = of
       const [ours] = of.members

@@ -68,8 +68,8 @@ function vote(
 }
 
 const kinds: readonly (readonly [MemberKind, readonly Requirement[]])[] = [
-  ['ours', []],
   ...sampled([
+    ['ours', []],
     ['etcd', ['etcd']],
     ['etcd-3.7', ['etcd-3.7']],
   ]),

@@ -4,6 +4,7 @@
 // after each round. MIXED_ROUNDS sets the number of 5 s rounds in a long run.
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { connect, type SimpleClient } from '../../../../src/client/index.js'
+import { sampled } from '../../../support/sampled.js'
 import { createRandom, type Random } from '../../crash/random.js'
 import { Cluster } from '../support/cluster.js'
 import { logsOnFailure } from '../support/logs-on-failure.js'
@@ -47,7 +48,7 @@ async function change(client: SimpleClient, random: Random): Promise<void> {
   }
 }
 
-for (const [kind, kinds, title] of KINDS.flatMap((kind) => [
+for (const [kind, kinds, title] of sampled(KINDS, 2).flatMap((kind) => [
   [kind, ['ours', 'ours', kind], `two of ours and one of ${kind}`] as const,
   ...onlyLong([kind, ['ours', kind, kind], `one of ours and two of ${kind}`] as const),
 ]))

@@ -96,9 +96,9 @@ const mixes: readonly Mix[] = [
   ...sampled<Mix>([
     ['two of etcd and one of ours', ['etcd', 'etcd', 'ours'], 'ours', '3.4.0'],
     ['two of ours and one of etcd', ['ours', 'ours', 'etcd'], 'etcd', '3.4.0'],
+    ['one each of ours, etcd 3.5 and 3.6', ['ours', 'etcd-3.5', 'etcd-3.6'], 'ours', '3.5.0'],
   ]),
   ['one of ours and two of etcd 3.7', ['ours', 'etcd-3.7', 'etcd-3.7'], 'ours', '3.7.0'],
-  ['one each of ours, etcd 3.5 and 3.6', ['ours', 'etcd-3.5', 'etcd-3.6'], 'ours', '3.5.0'],
   ...onlyLong<Mix>(
     ['one of ours and two of etcd 3.5', ['ours', 'etcd-3.5', 'etcd-3.5'], 'ours', '3.5.0'],
     ['two of ours and one of etcd 3.6', ['ours', 'ours', 'etcd-3.6'], 'etcd-3.6', '3.6.0'],

@@ -4,6 +4,7 @@
 import { expect, onTestFinished, test } from 'vitest'
 import { connect } from '../../../../src/client/simple-client.js'
 import { MemberMetrics } from '../../../../src/diagnosis/member-metrics.js'
+import { sampled } from '../../../support/sampled.js'
 import { update } from '../../memory/support/update-load.js'
 import { Cluster } from '../support/cluster.js'
 import type { MemberKind, MemberOptions } from '../support/member-process.js'
@@ -21,7 +22,7 @@ async function adapt(plan: MemberOptions): Promise<MemberOptions> {
 }
 
 describeWith(['daemon', 'etcd', 'etcdctl'], 'compaction under pressure', () => {
-  test.each<MemberKind>(['ours', 'etcd'])('no write fails with a leader of the kind %s', {
+  test.each(sampled<MemberKind>(['ours', 'etcd']))('no write fails with a leader of the kind %s', {
     timeout: QUOTAS * 90_000,
   }, async (kind) => {
     const flags = ['--auto-compaction-retention=1h']

@@ -3,6 +3,7 @@
 import { execFileSync } from 'node:child_process'
 import { join } from 'node:path'
 import { afterEach, expect, test } from 'vitest'
+import { sampled } from '../../../support/sampled.js'
 import { Cluster } from '../support/cluster.js'
 import { logsOnFailure } from '../support/logs-on-failure.js'
 import { onlyLong } from '../support/long-run.js'
@@ -85,11 +86,13 @@ describeWith(['daemon', 'etcdctl', 'etcd-3.5', 'etcd-3.6', 'etcd-3.7'], 'v2 writ
     await cluster.healthy()
   })
 
-  test.each([
-    ['etcd-3.6', 'entries'],
-    ['etcd-3.6', 'a snapshot'],
-    ['etcd-3.7', 'entries'],
-  ] as const)('do not crash an %s that returns and is sent %s', async (kind, sent) => {
+  test.each(
+    sampled([
+      ['etcd-3.6', 'entries'],
+      ['etcd-3.6', 'a snapshot'],
+      ['etcd-3.7', 'entries'],
+    ]),
+  )('do not crash an %s that returns and is sent %s', async (kind, sent) => {
     cluster = await Cluster.start({ name: 'v2-returns', kinds: ['ours', 'ours', kind] })
     const [ours, other] = [cluster.member('ours1'), cluster.member('ours2')]
     const etcd = cluster.member(`${kind}3`)

@@ -8,6 +8,7 @@ import { join } from 'node:path'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { readMemberLog } from '../../../../src/cmd/etcdutl/datadir/member-files.js'
 import { MemoryLog } from '../../../api/v2/memory-log.js'
+import { sampledThird } from '../../../support/sampled.js'
 import { temporaryDirectory } from '../support/cluster.js'
 import { mustEtcdctl } from '../support/etcdctl.js'
 import {
@@ -190,11 +191,11 @@ describeWith(['etcd-3.7', 'etcdutl-3.7', 'etcdutl-3.5', 'daemon'], 'etcdutl', ()
   const titled = (lines: readonly (readonly string[])[]) =>
     lines.map((args) => [args.join(' ') || '(nothing)', args] as const)
 
-  test.each(titled([...ASKING, ...READING, ...REFUSED]))('%s', (_title, args) => {
+  test.each(titled([ASKING, READING, REFUSED].flatMap(sampledThird)))('%s', (_title, args) => {
     expect(run('ours', args)).toEqual(run('go', args))
   })
 
-  test.each(titled(REMOVED))('%s, as in 3.5', (_title, args) => {
+  test.each(titled(sampledThird(REMOVED)))('%s, as in 3.5', (_title, args) => {
     expect(run('ours', args)).toEqual(run('go', args, ETCDUTL_35))
   })
 

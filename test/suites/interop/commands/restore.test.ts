@@ -7,6 +7,7 @@ import { join } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
 import { connect, type SimpleClient } from '../../../../src/client/index.js'
 import fc from '../../../support/fast-check.js'
+import { sampled } from '../../../support/sampled.js'
 import { Cluster } from '../support/cluster.js'
 import { TIMEOUT_FLAGS } from '../support/etcdctl.js'
 import { type MemberKind, ROOT } from '../support/member-process.js'
@@ -71,7 +72,7 @@ function startWriters(client: SimpleClient): { stop(): Promise<Map<string, strin
   }
 }
 
-for (const kind of ['ours', 'etcd-3.7'] as const) {
+for (const kind of sampled(['ours', 'etcd-3.7'])) {
   describeWith(['daemon', kind === 'ours' ? 'daemon' : kind], `a restore on ${kind}`, () => {
     test('ends with the right keys after it was killed', async () => {
       const { client, restore, keys } = await afterDeletion(kind)

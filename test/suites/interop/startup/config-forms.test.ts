@@ -6,6 +6,7 @@ import { get as getSecure } from 'node:https'
 import { join } from 'node:path'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { type ConfigForm, configForms } from '../../../config/config-forms.js'
+import { sampledThird } from '../../../support/sampled.js'
 import { Authority, type CertificateFiles } from '../support/certificates.js'
 import { temporaryDirectory } from '../support/cluster.js'
 import { endingOf, OURS, spawnLogged } from '../support/member-process.js'
@@ -55,7 +56,7 @@ describeWith(['daemon'], 'a member starts with the settings of', () => {
     })
   }
 
-  test.each(names)('%s', async (name) => {
+  test.each(sampledThird(names))('%s', async (name) => {
     const own = join(directory, name.replace(/\W/g, '-'))
     mkdirSync(own)
     const at = async (): Promise<string> => `127.0.0.1:${await freePort()}`

@@ -3,6 +3,7 @@
 import { spawnSync } from 'node:child_process'
 import { rmSync } from 'node:fs'
 import { expect, onTestFinished, test } from 'vitest'
+import { sampledThird } from '../../../support/sampled.js'
 import { temporaryDirectory } from '../support/cluster.js'
 import { ROOT } from '../support/member-process.js'
 import { describeWith } from '../support/requirements.js'
@@ -38,7 +39,7 @@ const OFF_VOLUME = /^etcd: cannot start, because \S+ is not on your volume.* to 
 const MISSES = /^etcd: warning: \/a.db is not on your volume.* -w \/var\/lib\/etcd .*\n\/$/
 
 describeWith(['unshare'], "the image's data directory", () => {
-  test.each([
+  const cases: readonly (readonly [setup: string, command: string, expected: string | RegExp])[] = [
     ['', 'entrypoint', '/ /data/etcd'],
     ['', 'etcd', '/ /var/lib/etcd/default.etcd'],
     ['ln -s etcd image/renamed', 'renamed', '/ /var/lib/etcd/default.etcd'],
@@ -254,7 +255,9 @@ describeWith(['unshare'], "the image's data directory", () => {
       'ETCDCTL_CERT=a.pem unshare -pf etcdctl snapshot save a.db',
       `${HOME} /a.pem`,
     ],
-  ])('[%s] %s gives %o', (setup, command, expected) => {
+  ]
+
+  test.each(sampledThird(cases))('[%s] %s gives %o', (setup, command, expected) => {
     const cwd = temporaryDirectory('image')
     onTestFinished(() => rmSync(cwd, { recursive: true }))
     const env = { PATH: '/image:/usr/sbin:/usr/bin:/bin' }

@@ -4,6 +4,7 @@ import { execFileSync } from 'node:child_process'
 import { readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
+import { sampled } from '../../../support/sampled.js'
 import { temporaryDirectory } from '../support/cluster.js'
 import { mustEtcdctl } from '../support/etcdctl.js'
 import { endingOf, ROOT, spawnLogged } from '../support/member-process.js'
@@ -51,11 +52,11 @@ async function procfile(directory: string): Promise<readonly string[]> {
   return ['12379', '22379', '32379'].map((port) => `http://127.0.0.1:${ports.get(port)}`)
 }
 
-for (const [name, command, needs] of [
+for (const [name, command, needs] of sampled([
   /* What npx runs for this package. */
   ['npx foreman', join(ROOT, 'node_modules/.bin/nf'), []],
   ['ruby-foreman', '/usr/bin/foreman', ['ruby-foreman']],
-] as const) {
+])) {
   describeWith(['daemon', 'etcdctl', ...needs], `the Procfile through ${name}`, () => {
     test('three members start, form one cluster, and exit with foreman', async () => {
       const directory = temporaryDirectory('procfile')

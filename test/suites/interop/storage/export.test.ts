@@ -8,6 +8,7 @@ import { join } from 'node:path'
 import { afterAll, afterEach, expect, test } from 'vitest'
 import { flagsRejectedBy } from '../../../../src/cmd/etcdutl/datadir/etcd-flags.js'
 import { flagTable } from '../../../../src/config/flags/flag-table.js'
+import { sampled } from '../../../support/sampled.js'
 import { temporaryDirectory } from '../support/cluster.js'
 import { mustEtcdctl } from '../support/etcdctl.js'
 import { ETCDCTL_35, type MemberKind, MemberProcess, ROOT } from '../support/member-process.js'
@@ -78,10 +79,12 @@ describeWith(['daemon', 'etcd', 'etcd-3.5', 'etcdctl-3.5'], 'etcdutl export', ()
     ]
   }
 
-  test.each([
-    ['3.5', 'etcd-3.5'],
-    ['3.4', 'etcd'],
-  ] as const)('keeps all data from etcd 3.5 to ours and back to %s', async (version, kind) => {
+  test.each(
+    sampled([
+      ['3.5', 'etcd-3.5'],
+      ['3.4', 'etcd'],
+    ]),
+  )('keeps all data from etcd 3.5 to ours and back to %s', async (version, kind) => {
     const at = {
       clientUrl: `http://127.0.0.1:${await freePort()}`,
       peerUrl: `http://127.0.0.1:${await freePort()}`,

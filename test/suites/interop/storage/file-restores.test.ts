@@ -187,7 +187,9 @@ const HARMLESS: readonly Restore[] = [
 
 describe('one member', () => {
   useCopiesOf(['ours'])
-  test.each<Copy>(['0 over', '1 over'])('serves the copy "%s", and says so', async (copy) => {
+  test.each(
+    sampled<Copy>(['0 over', '1 over']),
+  )('serves the copy "%s", and says so', async (copy) => {
     expect(await run({ copies: [copy] })).toBe(0)
     const [member] = threeMembers()
     expect(member.log()).toContain('serving the state of that copy')
@@ -288,7 +290,8 @@ async function resumeLeader(joins: boolean): Promise<void> {
 
 describeWith(['etcd'], 'three members of etcd', () => {
   useCopiesOf(['etcd', 'etcd', 'etcd'])
+  // These cases test only etcd, so CI runs none of them.
   test.each(
-    sampled([...HARMLESS, { copies: ['1 over', '1 over', '1 over'] }]),
+    sampled([...HARMLESS, { copies: ['1 over', '1 over', '1 over'] }], 0),
   )('start by themselves after %j', async (restore) => expect(await run(restore)).toBe(0))
 })

@@ -5,6 +5,7 @@
 import { spawnSync } from 'node:child_process'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
+import { sampled } from '../../../support/sampled.js'
 import { V3Client } from '../support/clients/v3-client.js'
 import { mustEtcdctl } from '../support/etcdctl.js'
 import { freePlace, loneMembers, type Place } from '../support/lone-members.js'
@@ -16,7 +17,7 @@ import { until, untilReady } from '../support/until.js'
 const KEYS = 60
 
 type Version = '3.5' | '3.6' | '3.7'
-const VERSIONS: readonly Version[] = ['3.5', '3.7', ...onlyLong('3.6' as const)]
+const VERSIONS: readonly Version[] = [...sampled(['3.5', '3.7']), ...onlyLong('3.6' as const)]
 
 for (const version of VERSIONS)
   describeWith(

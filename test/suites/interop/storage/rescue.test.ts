@@ -4,6 +4,7 @@
 import { spawnSync } from 'node:child_process'
 import { join } from 'node:path'
 import { afterAll, beforeAll, expect, test } from 'vitest'
+import { sampled } from '../../../support/sampled.js'
 import { Cluster } from '../support/cluster.js'
 import { mustEtcdctl } from '../support/etcdctl.js'
 import { type MemberKind, MemberProcess, ROOT } from '../support/member-process.js'
@@ -16,7 +17,7 @@ const kinds: readonly (readonly [MemberKind, readonly Requirement[]])[] = [
   ['etcd-3.7', ['etcd-3.7']],
 ]
 
-for (const [kind, needs] of kinds) {
+for (const [kind, needs] of sampled(kinds)) {
   describeWith(['daemon', 'etcdctl', ...needs], `the rescue of a cluster of ${kind}`, () => {
     let cluster: Cluster
     beforeAll(async () => {

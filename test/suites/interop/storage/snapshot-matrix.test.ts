@@ -7,6 +7,7 @@ import { rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, afterEach, expect, test } from 'vitest'
 import { SERVER_VERSION } from '../../../../src/base/version.js'
+import { sampled } from '../../../support/sampled.js'
 import { V3Client } from '../support/clients/v3-client.js'
 import { temporaryDirectory } from '../support/cluster.js'
 import { mustEtcdctl } from '../support/etcdctl.js'
@@ -138,7 +139,8 @@ describeWith(
     /** The hash over keys and revisions, which every file and every member must have. */
     const hashes = new Map<Version, number>()
 
-    test.each(VERSIONS.map((version, turn) => [version, turn] as const))(
+    const versions = [...sampled(VERSIONS.filter((version) => version !== 'ours')), 'ours' as const]
+    test.each(versions.map((version) => [version, VERSIONS.indexOf(version)] as const))(
       'backups of %s restore with the same hash across versions',
       async (version, turn) => {
         const peerUrl = `http://127.0.0.1:${await freePort()}`
@@ -178,11 +180,9 @@ describeWith(
       600_000,
     )
 
-    test.each([
-      '3.5',
-      '3.6',
-      '3.7',
-    ] as const)('etcd %s restores a snapshot with v2 data, and the copy that it keeps is not restored', async (version) => {
+    test.each(
+      sampled(['3.5', '3.6', '3.7']),
+    )('etcd %s restores a snapshot with v2 data, and the copy that it keeps is not restored', async (version) => {
       const peerUrl = `http://127.0.0.1:${await freePort()}`
       const save = async (member: MemberProcess, name: string): Promise<string> => {
         const file = join(directory, `${name}-${version}.db`)

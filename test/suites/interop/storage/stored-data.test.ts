@@ -8,7 +8,8 @@ import { join } from 'node:path'
 import { generateX25519Identity, identityToRecipient } from 'age-encryption'
 import { afterEach, beforeEach, expect, test } from 'vitest'
 import { groupBackupFiles } from '../../../../src/backup/file-names.js'
-import { RELEASES } from '../../../../tools/check/releases.mjs'
+import { LAST_RELEASE, RELEASES } from '../../../../tools/check/releases.mjs'
+import { sampled } from '../../../support/sampled.js'
 import { etcdctlOf, etcdutl } from '../../release/support/versions.js'
 import { temporaryDirectory } from '../support/cluster.js'
 import { packDirectory, unpackDirectory } from '../support/directory-archive.js'
@@ -245,13 +246,20 @@ describeWith(['daemon', 'etcdctl'], 'data that an earlier version stored', () =>
       file.endsWith(suffix) ? file.slice(0, -suffix.length) : [],
     )
 
+  /** The recordings of the last release, and a sample of the earlier ones. */
+  function sampleOf(suffix: string): readonly string[] {
+    const isLast = (name: string): boolean => name.startsWith(`release-${LAST_RELEASE.version}-`)
+    const earlier = namesOf(suffix).filter((name) => !isLast(name))
+    return [...sampled(earlier, 2), ...namesOf(suffix).filter(isLast)]
+  }
+
   test('includes every pinned release', () => {
     const wanted = RELEASES.map((release) => `release-${release.version}-killed`)
     expect(namesOf('.backups.gz')).toEqual(expect.arrayContaining(wanted))
   })
 
   test.each(
-    namesOf('.json'),
+    sampleOf('.json'),
   )('%s has all its data on the first and the second start', async (name) => {
     const { lease, hasTenant, content } = recordingOf(name)
     unpackDirectory(join(golden, `${name}.gz`), join(directory, 'data'))
@@ -264,7 +272,7 @@ describeWith(['daemon', 'etcdctl'], 'data that an earlier version stored', () =>
   })
 
   test.each(
-    namesOf('.backups.gz'),
+    sampleOf('.backups.gz'),
   )('%s is restored from its snapshot and WAL archive', async (name) => {
     const { lease, hasTenant, identity, content } = recordingOf(name)
     const [location, identityFile] = [join(directory, 'backups'), join(directory, 'identity')]

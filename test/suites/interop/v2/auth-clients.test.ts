@@ -9,6 +9,7 @@ import { connect as connectHttp2 } from 'node:http2'
 import { request } from 'node:https'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
+import { sampled } from '../../../support/sampled.js'
 import { Authority, type CertificateFiles } from '../support/certificates.js'
 import { Cluster, temporaryDirectory } from '../support/cluster.js'
 import { etcdctl, mustEtcdctl, V2_TIMEOUT_FLAGS } from '../support/etcdctl.js'
@@ -158,10 +159,11 @@ function session(needs: readonly Requirement[], title: string, client: Client): 
   })
 }
 
-session(['daemon', 'etcd', 'etcdctl'], 'users and roles with etcdctl in API 2', {})
-session(['daemon', 'etcd', 'etcdctl-2.3'], 'users and roles with the etcdctl of etcd 2.3', {
-  program: ETCDCTL_23,
-})
+for (const [name, need, client] of sampled([
+  ['etcdctl in API 2', 'etcdctl', {}],
+  ['the etcdctl of etcd 2.3', 'etcdctl-2.3', { program: ETCDCTL_23 }],
+]))
+  session(['daemon', 'etcd', need], `users and roles with ${name}`, client)
 
 describeWith(['daemon', 'etcd', 'etcdctl'], 'users and roles of the v2 API', () => {
   describe('in a mixed cluster', () => {

@@ -8,6 +8,7 @@ import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { REFUSING_URL } from '../../../client/refusing-url.js'
+import { sampled } from '../../../support/sampled.js'
 import { Cluster } from '../support/cluster.js'
 import { etcdctl, V2_TIMEOUT_FLAGS } from '../support/etcdctl.js'
 import { ETCDCTL_23, type MemberKind, type MemberProcess, ROOT } from '../support/member-process.js'
@@ -320,15 +321,17 @@ interface Only {
  * What is compared with Debian's client on the installed etcd: one client on both servers, or
  * another pair.
  */
-interface Compared {
+interface Session {
+  readonly title: string
+  readonly needs: readonly Requirement[]
   readonly client?: Client
   /** The second member, and its client. */
   readonly other?: { readonly kind: MemberKind; readonly client: Client }
   readonly only?: Only
 }
 
-function session(needs: readonly Requirement[], title: string, compared: Compared = {}): void {
-  const { client = {}, other = { kind: 'ours', client }, only } = compared
+function describeSession(session: Session): void {
+  const { title, needs, client = {}, other = { kind: 'ours', client }, only } = session
   describeWith(needs, title, () => {
     const clusters: Cluster[] = []
     const members: MemberProcess[] = []
@@ -369,12 +372,20 @@ function session(needs: readonly Requirement[], title: string, compared: Compare
   })
 }
 
-session(['daemon', 'etcd', 'etcdctl'], 'etcdctl with API 2')
-session(['daemon', 'etcd', 'etcdctl-2.3'], 'etcdctl of etcd 2.3', {
-  client: { program: ETCDCTL_23 },
-  only: { commands: plain('import', 'import --snap absent'), expect: expectImported },
-})
-session(['daemon', 'etcd', 'etcdctl'], 'our etcdctl with API 2', {
-  other: { kind: 'etcd', client: { program: join(ROOT, 'bin/etcdctl') } },
-  only: { commands: OF_CLIENTS, expect: async () => {} },
-})
+const SESSIONS: readonly Session[] = [
+  { title: 'etcdctl with API 2', needs: ['daemon', 'etcd', 'etcdctl'] },
+  {
+    title: 'etcdctl of etcd 2.3',
+    needs: ['daemon', 'etcd', 'etcdctl-2.3'],
+    client: { program: ETCDCTL_23 },
+    only: { commands: plain('import', 'import --snap absent'), expect: expectImported },
+  },
+  {
+    title: 'our etcdctl with API 2',
+    needs: ['daemon', 'etcd', 'etcdctl'],
+    other: { kind: 'etcd', client: { program: join(ROOT, 'bin/etcdctl') } },
+    only: { commands: OF_CLIENTS, expect: async () => {} },
+  },
+]
+
+for (const session of sampled(SESSIONS)) describeSession(session)
