@@ -1,6 +1,6 @@
 // Goal: the console works over TLS with a self-signed certificate, and under a proxy's subpath;
 // other clients accept that certificate too. Method: one member with --auto-tls behind nginx as
-// configured in docs/operate/console.md, with Chromium, curl, etcdctl and Node.js.
+// configured in docs/operate/proxies.md, with Chromium, curl, etcdctl and Node.js.
 import type { ChildProcess } from 'node:child_process'
 import { readFileSync } from 'node:fs'
 import { get } from 'node:https'

@@ -1,6 +1,6 @@
 // Goal: the console works behind a password-protected proxy while the cluster has authentication,
 // and the browser never forgets the proxy's password. Method: nginx as configured in
-// docs/operate/console.md, with auth_basic. Chromium gets the password only in the first URL, and
+// docs/operate/proxies.md, with auth_basic. Chromium gets the password only in the first URL, and
 // cannot prompt for it again.
 import type { ChildProcess } from 'node:child_process'
 import { writeFileSync } from 'node:fs'

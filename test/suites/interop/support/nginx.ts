@@ -5,26 +5,29 @@ import { spawnLogged } from './member-process.js'
 import { freePort } from './ports.js'
 import { placeOf } from './requirements.js'
 
-const DOCS = new URL('../../../../docs/operate/console.md', import.meta.url)
-const COMPATIBILITY = new URL('../../../../docs/reference/compatibility.md', import.meta.url)
+const DOCS = new URL('../../../../docs/operate/proxies.md', import.meta.url)
 
-/** What docs/operate/console.md says to put into nginx's configuration, for the member at `url`. */
-export function docsLocation(url: string): string {
-  const [, location = ''] = /```nginx\n(.*?)```/s.exec(readFileSync(DOCS, 'utf8')) ?? []
-  return location.replace('http://127.0.0.1:2379', url)
+/** The first configuration of nginx in the manual that contains all of `texts`. */
+function configurationWith(...texts: readonly string[]): string {
+  const blocks = [...readFileSync(DOCS, 'utf8').matchAll(/```nginx\n(.*?)```/gs)]
+  const [, found] = blocks.find(([block]) => texts.every((text) => block.includes(text))) ?? []
+  if (found === undefined) throw new Error(`the manual has no configuration with ${texts}`)
+  return found
 }
 
-/** The configuration with this directive and port from "Reverse proxies" in the manual, for the member at `url`. */
+/** The manual's configuration for the console of the member at `url`. */
+export function docsLocation(url: string): string {
+  return configurationWith('location /etcd/').replace('http://127.0.0.1:2379', url)
+}
+
+/** The manual's configuration with this directive and port, for the member at `url`. */
 export function reverseProxyLocation(
   directive: 'proxy_pass' | 'grpc_pass',
   url: string,
   port: 2379 | 2380 = 2379,
 ): string {
   const address = `127.0.0.1:${port}`
-  const blocks = [...readFileSync(COMPATIBILITY, 'utf8').matchAll(/```nginx\n(.*?)```/gs)]
-  const [, location = ''] =
-    blocks.find(([block]) => block.includes(directive) && block.includes(address)) ?? []
-  return location.replace(address, new URL(url).host)
+  return configurationWith('location / ', directive, address).replace(address, new URL(url).host)
 }
 
 /** nginx on a free port, with nothing outside of `directory`. `directives` are those of its server, and its `upstream`. */
