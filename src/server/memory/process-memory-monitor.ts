@@ -20,6 +20,11 @@ import {
 const SAMPLE_TRAFFIC_SHARE = 1 / 128
 /** A major collection pauses the member. After one that frees little, this many samples pass. */
 const SAMPLES_BETWEEN_MAJOR = 40
+/**
+ * What the deletion of a key takes until a compaction: 20 bytes for its tombstone in a `RowTable`,
+ * and 12 in a `KeyList`. For short keys, the total exceeds the headroom.
+ */
+const KEY_DELETION_BYTES = 32
 
 /** Called when a shortage of memory begins or ends. */
 export type ShortageListener = (
@@ -38,6 +43,7 @@ export class ProcessMemoryMonitor implements MemoryMonitor {
   #isShortOfMemory = false
   #isHeapFull = false
   #socketBytes = 0
+  #liveKeyCount = (): number => 0
   #trafficBytes = 0
   #samplesSinceMajor = SAMPLES_BETWEEN_MAJOR
   #lowestBytes = 0
@@ -60,6 +66,11 @@ export class ProcessMemoryMonitor implements MemoryMonitor {
     this.#socketBytes = bytes
     const wasShort = this.#isShortOfMemory
     if (!this.#isHeapFull && isProcessFull(this.#measure(), wasShort) !== wasShort) this.sample()
+  }
+
+  /** Counts the memory that deleting all keys would take as used, so that it stays available. */
+  reserveForDeletion(liveKeyCount: () => number): void {
+    this.#liveKeyCount = liveKeyCount
   }
 
   /** Whether the limit is too small to trade memory for fewer garbage collections. */
@@ -162,9 +173,10 @@ export class ProcessMemoryMonitor implements MemoryMonitor {
 
   #measure(): MemoryMeasurement {
     const limitBytes = this.#limitBytes
+    const otherBytes = this.#socketBytes + this.#liveKeyCount() * KEY_DELETION_BYTES
     return {
       limitBytes,
-      usedBytes: Number.isFinite(limitBytes) ? anonymousBytes() + this.#socketBytes : 0,
+      usedBytes: Number.isFinite(limitBytes) ? anonymousBytes() + otherBytes : 0,
       heapBytes: oldGenerationBytes(),
       heapBytesMax: this.#heapBytesMax,
       canForceCollections: isRuntimeTuningEnabled(),

@@ -27,6 +27,16 @@ test('a lowered limit starts the rejections, and a raised or removed one ends th
   expect([MIB, 1024 ** 5, MIB, undefined].map(rejectsWith)).toEqual([true, false, true, false])
 })
 
+test('the monitor keeps the memory free that deleting all keys would take', () => {
+  const monitor = new ProcessMemoryMonitor(1024 ** 4)
+  const rejectsWith = (keyCount: number): boolean => {
+    monitor.reserveForDeletion(() => keyCount)
+    monitor.sample()
+    return monitor.shouldReject(1)
+  }
+  expect([0, 1024 ** 4 / 32, 0].map(rejectsWith)).toEqual([false, true, false])
+})
+
 test('the monitor samples immediately after a large request', () => {
   const monitor = new ProcessMemoryMonitor(16 * MIB)
   expect([monitor.shouldReject(1000), monitor.shouldReject(MIB)]).toEqual([false, true])
