@@ -138,8 +138,8 @@ async function watchKeys(endpoint: string, prevKv: boolean): Promise<void> {
 async function followRunbook(cluster: Cluster, client: SimpleClient, setup: Setup): Promise<void> {
   const page = readFileSync(join(ROOT, 'docs/operate/troubleshooting.md'), 'utf8')
   const blocks = blocksOf(page).filter(({ headings }) => headings.includes(RUNBOOK))
-  const [doctor, compact, deleteBatches, probe, ...more] = blocks
-  if (!doctor || !compact || !deleteBatches || !probe || more.length > 0)
+  const [doctor, compact, deleteKeys, probe, ...more] = blocks
+  if (!doctor || !compact || !deleteKeys || !probe || more.length > 0)
     throw new Error('the runbook has other steps')
   const run = async ({ code, printed }: typeof doctor): Promise<string> => {
     const output = await shell(code, cluster, setup.timeouts)
@@ -161,21 +161,22 @@ async function followRunbook(cluster: Cluster, client: SimpleClient, setup: Setu
     const compacted = await shell(compact.code, cluster, setup.timeouts)
     if (!compacted.includes('required revision has been compacted'))
       expect(shows(compacted, compact.printed), compacted).toBe(true)
-    expect(await run(deleteBatches)).not.toContain('Error')
+    expect(await run(deleteKeys)).not.toContain('Error')
     return true
   }
-  await until('all batches are deleted', compactAndDelete, RESCUE_MS_MAX)
-  // The last batch is one revision before the deletion of its last key.
-  const { header } = await client.rpc.call(METHODS.range, OLD)
-  const lastBatch = { ...OLD, revision: ((header?.revision ?? 0) - 1) as Revision }
-  await expect(client.rpc.call(METHODS.range, lastBatch)).rejects.toThrow('has been compacted')
+  await until('the keys are deleted', compactAndDelete, RESCUE_MS_MAX)
+  const { header, count: left } = await client.rpc.call(METHODS.range, OLD)
+  expect(left).toBe(0)
+  // The deletion precedes the runbook's put.
+  const deletion = { ...OLD, revision: ((header?.revision ?? 0) - 1) as Revision }
+  await expect(client.rpc.call(METHODS.range, deletion)).rejects.toThrow('has been compacted')
   await until('a write is accepted', () => run(probe), 60_000)
 }
 
 const SETUPS: readonly Setup[] = [
   {
     name: 'short keys and long timeouts',
-    limitBytes: 256 * 1024 ** 2,
+    limitBytes: 512 * 1024 ** 2,
     keyAt: shortKeyOf,
     hasPrevKv: false,
     flags: ['--election-timeout=10000'],
@@ -183,7 +184,7 @@ const SETUPS: readonly Setup[] = [
   },
   {
     name: 'keys of 70 bytes and default timeouts',
-    limitBytes: 256 * 1024 ** 2,
+    limitBytes: 512 * 1024 ** 2,
     keyAt: longKeyOf,
     hasPrevKv: true,
     flags: [],
