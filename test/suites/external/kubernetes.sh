@@ -1,8 +1,8 @@
 #!/usr/bin/env bash
 # Builds kube-apiserver, kube-controller-manager and kube-scheduler from their Go module, for `npm run bench:kubernetes`.
-# Needs Go. Usage: test/suites/external/kubernetes.sh DIRECTORY
+# Needs Go 1.27. Usage: test/suites/external/kubernetes.sh DIRECTORY
 set -euo pipefail
-readonly VERSION=1.37.2
+readonly VERSION=1.38.0
 TARGET=$(mkdir -p "$1" && cd "$1" && pwd)
 
 work=$(mktemp -d)
