@@ -45,7 +45,12 @@ export interface ProcessUse {
   /** Infinite if only the heap is limited. */
   readonly limitBytes: number
   readonly usedBytes: number
+  /** Free memory that data must not take. It counts toward a shortage. Default: 0. */
+  readonly reservedBytes?: number
 }
+
+const committedBytes = ({ usedBytes, reservedBytes = 0 }: ProcessUse): number =>
+  usedBytes + reservedBytes
 
 /** One measurement. */
 export interface MemoryMeasurement extends ProcessUse {
@@ -134,16 +139,16 @@ export function isHeapFull(use: MemoryMeasurement, wasFull: boolean): boolean {
 }
 
 /** Whether the process has only its headroom left. */
-export function isProcessFull({ usedBytes, limitBytes }: ProcessUse, wasShort: boolean): boolean {
+export function isProcessFull(use: ProcessUse, wasShort: boolean): boolean {
+  const { limitBytes } = use
   if (!Number.isFinite(limitBytes)) return false
-  return usedBytes > shortageBytes(limitBytes) - (wasShort ? limitBytes * HYSTERESIS_SHARE : 0)
+  const hysteresisBytes = wasShort ? limitBytes * HYSTERESIS_SHARE : 0
+  return committedBytes(use) > shortageBytes(limitBytes) - hysteresisBytes
 }
 
 /** Whether a request of this size would reach the headroom. */
-export const isTooLarge = (
-  { usedBytes, limitBytes }: MemoryMeasurement,
-  requestBytes: number,
-): boolean => usedBytes + requestBytes * REQUEST_MEMORY_FACTOR > shortageBytes(limitBytes)
+export const isTooLarge = (use: MemoryMeasurement, requestBytes: number): boolean =>
+  committedBytes(use) + requestBytes * REQUEST_MEMORY_FACTOR > shortageBytes(use.limitBytes)
 
 /** Whether a request of this size fits, even after the use has grown by the hysteresis. */
 export const fitsAmply = (use: MemoryMeasurement, requestBytes: number): boolean =>
@@ -152,8 +157,8 @@ export const fitsAmply = (use: MemoryMeasurement, requestBytes: number): boolean
 
 const highUseBytes = (limitBytes: number): number => shortageBytes(limitBytes) * HIGH_USE_SHARE
 
-export const isUseHigh = ({ usedBytes, limitBytes }: ProcessUse): boolean =>
-  usedBytes > highUseBytes(limitBytes)
+export const isUseHigh = (use: ProcessUse): boolean =>
+  committedBytes(use) > highUseBytes(use.limitBytes)
 
 /**
  * During a shortage, connections without progress for `stallMs` are reset until `excessBytes` are
@@ -170,6 +175,6 @@ export const stallRulesFor = ({
 /** See `MemoryMonitor.usedShare`: the higher of the fractions of the process and of the heap. */
 export const usedShareOf = (use: MemoryMeasurement): number =>
   Math.max(
-    use.usedBytes / shortageBytes(use.limitBytes),
+    committedBytes(use) / shortageBytes(use.limitBytes),
     use.heapBytes / (use.heapBytesMax * HEAP_SHORTAGE_SHARE),
   )

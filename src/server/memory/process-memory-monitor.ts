@@ -68,7 +68,7 @@ export class ProcessMemoryMonitor implements MemoryMonitor {
     if (!this.#isHeapFull && isProcessFull(this.#measure(), wasShort) !== wasShort) this.sample()
   }
 
-  /** Counts the memory that deleting all keys would take as used, so that it stays available. */
+  /** Keeps the memory free that deleting all keys would take, in addition to the headroom. */
   reserveForDeletion(liveKeyCount: () => number): void {
     this.#liveKeyCount = liveKeyCount
   }
@@ -173,10 +173,10 @@ export class ProcessMemoryMonitor implements MemoryMonitor {
 
   #measure(): MemoryMeasurement {
     const limitBytes = this.#limitBytes
-    const otherBytes = this.#socketBytes + this.#liveKeyCount() * KEY_DELETION_BYTES
     return {
       limitBytes,
-      usedBytes: Number.isFinite(limitBytes) ? anonymousBytes() + otherBytes : 0,
+      usedBytes: Number.isFinite(limitBytes) ? anonymousBytes() + this.#socketBytes : 0,
+      reservedBytes: this.#liveKeyCount() * KEY_DELETION_BYTES,
       heapBytes: oldGenerationBytes(),
       heapBytesMax: this.#heapBytesMax,
       canForceCollections: isRuntimeTuningEnabled(),

@@ -56,7 +56,11 @@ function logShortage(
 ): void {
   const isLimited = Number.isFinite(use.limitBytes)
   const fields = {
-    ...(isLimited && { 'used-bytes': use.usedBytes, 'limit-bytes': use.limitBytes }),
+    ...(isLimited && {
+      'used-bytes': use.usedBytes,
+      'reserved-bytes': use.reservedBytes,
+      'limit-bytes': use.limitBytes,
+    }),
     'heap-bytes': use.heapBytes,
     'heap-limit-bytes': use.heapBytesMax,
     ...(isHeapFull && { hint: HEAP_HINT }),

@@ -98,3 +98,13 @@ test('a sample collects the heap before garbage can start a shortage', () => {
     runs,
   )
 })
+
+test('reserved memory counts toward a shortage, but does not stop collections in the headroom', () => {
+  const use = {
+    ...{ limitBytes: 512 * MIB, reservedBytes: 80 * MIB },
+    ...{ heapBytes: 30 * MIB, heapBytesMax: 256 * MIB, canForceCollections: true },
+  }
+  expect(isProcessFull({ ...use, usedBytes: 370 * MIB }, false)).toBe(true)
+  const check = { kind: 'headroom', lowestBytes: 370 * MIB } as const
+  expect(collectionFor(check, 'whole', { ...use, usedBytes: 480 * MIB })).toBe('major')
+})
