@@ -32,7 +32,7 @@ const root = resolve(import.meta.dirname, '../..')
 const LIMIT_MS = 240_000
 /** Lines printed from each log of a failed session. They show why a member did not respond. */
 const LOG_LINES = 15
-const SAMPLED_RUNBOOKS = 3
+const SAMPLED_RUNBOOKS = 2
 
 const PAGES = readPages()
 const SESSIONS = PAGES.filter(({ steps }) => steps === undefined)

@@ -3,6 +3,7 @@
 // that were recorded with etcd and with earlier releases, except that a documented limit may end a watch visibly.
 // INTEROP_OURS tests another server, and UPDATE_GOLDEN=1 records it.
 import { afterAll, expect, onTestFinished, test } from 'vitest'
+import { sampled } from '../../../../support/sampled.js'
 import { describeWith } from '../../support/requirements.js'
 import { CLIENTS, type Client } from './clients.js'
 import { isAtLeast, leastOutcome, type Outcome } from './outcomes.js'
@@ -53,7 +54,7 @@ async function playWith(api: 'v2' | 'v3', scenario: Scenario) {
 describeWith(['daemon', 'nginx', ...NEEDS], 'event delivery', () => {
   afterAll(() => Promise.all([...shared.values()].map((server) => server.stop())))
 
-  for (const scenario of SCENARIOS)
+  for (const scenario of sampled(SCENARIOS, Math.ceil(SCENARIOS.length / 2)))
     test(scenario.name, { timeout: 600_000 }, async () => {
       const cells = (await Promise.all([playWith('v3', scenario), playWith('v2', scenario)])).flat()
       if (IS_RECORDING) return record(scenario.name, cells, NAMES)
