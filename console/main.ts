@@ -1,5 +1,5 @@
+import { countOf } from '../src/base/format/count-text.js'
 import { readAddress, writeAddress } from './data/address.js'
-import { countOf } from './data/format-numbers.js'
 import { nameText } from './data/user-name.js'
 import { jobsOf } from './jobs/job-list.js'
 import type { MemberListResponse } from './member/messages.js'

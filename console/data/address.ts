@@ -1,4 +1,4 @@
-import type { ByteString } from './byte-string.js'
+import type { ByteString } from '../../src/base/bytes/byte-string.js'
 
 /** The parsed URL fragment: a view and its parameters. */
 export interface Address {

@@ -1,4 +1,5 @@
 /** Formats numbers for display. */
+import { countText } from '../../src/base/format/count-text.js'
 
 const UNITS = ['B', 'KiB', 'MiB', 'GiB', 'TiB']
 
@@ -12,13 +13,6 @@ export function sizeText(bytes: number): string {
   }
   return `${size >= 100 || unit === 0 ? Math.round(size) : size.toFixed(1)} ${UNITS[unit]}`
 }
-
-/** `1234567` as `1,234,567`. */
-export const countText = (count: number | string): string =>
-  String(count).replace(/\B(?=(\d{3})+(?!\d))/g, ',')
-
-export const countOf = (count: number, one: string, many = `${one}s`): string =>
-  `${countText(count)} ${count === 1 ? one : many}`
 
 /** Seconds as `1 d 2 h`, `3 min 4 s`. */
 export function durationText(seconds: number): string {

@@ -1,5 +1,5 @@
-import { fromText } from './byte-string.js'
-import { nameOfKey } from './keys/key-name.js'
+import { fromText } from '../../src/base/bytes/byte-string.js'
+import { nameOfKey } from '../../src/base/format/key-name.js'
 
 /** Formats the name of a user or role so that two different names never look alike. */
 export function nameText(name: string): string {

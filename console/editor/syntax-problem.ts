@@ -1,6 +1,6 @@
 /** Validates the syntax of JSON and YAML values. */
 import { parseAllDocuments } from 'yaml'
-import { jsonErrorLine } from '../data/files/json-error.js'
+import { jsonErrorLine } from '../../src/key-restore/files/json-error.js'
 
 /** The languages that the editor highlights and validates. */
 export type EditorLanguage = 'text' | 'json' | 'yaml'

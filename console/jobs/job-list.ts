@@ -1,4 +1,4 @@
-import { countOf } from '../data/format-numbers.js'
+import { countOf } from '../../src/base/format/count-text.js'
 import { RepeatingCalls } from '../member/lost-response.js'
 import { button, type Child, h, present } from '../page/elements.js'
 import type { Session } from '../page/session.js'

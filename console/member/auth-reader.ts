@@ -1,5 +1,5 @@
+import { type ByteString, fromBase64 } from '../../src/base/bytes/byte-string.js'
 import { type Tenant, tenantNameOf, tenantRole } from '../../src/core/auth/tenant-role.js'
-import { type ByteString, fromBase64 } from '../data/byte-string.js'
 import type { MemberClient } from './member-client.js'
 import type { Permission } from './messages.js'
 import { readTenant } from './tenant-store.js'

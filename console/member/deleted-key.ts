@@ -1,4 +1,4 @@
-import { type ByteString, toBase64 } from '../data/byte-string.js'
+import { type ByteString, toBase64 } from '../../src/base/bytes/byte-string.js'
 import type { MemberClient } from './member-client.js'
 import type { KeyValue, WatchResponse } from './messages.js'
 

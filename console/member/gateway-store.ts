@@ -1,11 +1,12 @@
 /** Connects the restore engine to the member's JSON gateway. */
+
+import { type ByteString, fromBase64, toBase64 } from '../../src/base/bytes/byte-string.js'
 import {
   type ConditionalWrite,
   type Entry,
   type KeyStore,
   kindOfRejection,
 } from '../../src/key-restore/key-store.js'
-import { type ByteString, fromBase64, toBase64 } from '../data/byte-string.js'
 import { type GuardedChange, GuardedWriter } from './guarded-writer.js'
 import { isLost, type RepeatingCalls, UnknownOutcome } from './lost-response.js'
 import { CallFailure } from './member-client.js'

@@ -1,5 +1,5 @@
 /** Commits conditional transactions, and finds out what happened if a response was lost. */
-import { type ByteString, fromBase64, toBase64 } from '../data/byte-string.js'
+import { type ByteString, fromBase64, toBase64 } from '../../src/base/bytes/byte-string.js'
 import { isCompacted, KeyReader } from './key-reader.js'
 import { isLeaseNotFound } from './lease-liveness.js'
 import {

@@ -1,4 +1,4 @@
-import type { ByteString } from '../data/byte-string.js'
+import type { ByteString } from '../../src/base/bytes/byte-string.js'
 import { isCompacted, type KeyReader } from './key-reader.js'
 import type { KeyValue } from './messages.js'
 

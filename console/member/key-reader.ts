@@ -1,4 +1,9 @@
-import { type ByteString, fromBase64, prefixEnd, toBase64 } from '../data/byte-string.js'
+import {
+  type ByteString,
+  fromBase64,
+  prefixEnd,
+  toBase64,
+} from '../../src/base/bytes/byte-string.js'
 import { type Entry, entriesOf, type Level, type LevelPage } from '../data/keys/key-level.js'
 import type { Calls } from './lost-response.js'
 import { CallFailure } from './member-client.js'

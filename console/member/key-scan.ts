@@ -1,4 +1,10 @@
-import { type ByteString, fromBase64, keyAfter, prefixEnd, toBase64 } from '../data/byte-string.js'
+import {
+  type ByteString,
+  fromBase64,
+  keyAfter,
+  prefixEnd,
+  toBase64,
+} from '../../src/base/bytes/byte-string.js'
 import type { Calls } from './lost-response.js'
 import type { KeyValue, RangeResponse } from './messages.js'
 

@@ -1,4 +1,4 @@
-import { type ByteString, prefixEnd, toBase64 } from '../data/byte-string.js'
+import { type ByteString, prefixEnd, toBase64 } from '../../src/base/bytes/byte-string.js'
 import { failureOfText, type MemberClient } from './member-client.js'
 import type { WatchEvent } from './messages.js'
 import { revisionAfter } from './watches.js'

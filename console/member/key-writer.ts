@@ -1,4 +1,4 @@
-import { type ByteString, fromBase64 } from '../data/byte-string.js'
+import { type ByteString, fromBase64 } from '../../src/base/bytes/byte-string.js'
 import { GuardedWriter } from './guarded-writer.js'
 import { KeyReader } from './key-reader.js'
 import { type Calls, FOREGROUND_TIMEOUT_MS, RepeatingCalls } from './lost-response.js'

@@ -1,7 +1,7 @@
 /** Reads one member's metric history. The member that serves the console forwards the request. */
 
+import { type ByteString, fromBase64, toBase64 } from '../../src/base/bytes/byte-string.js'
 import { observationOf, type RevisionObservation } from '../../src/key-restore/revision-times.js'
-import { type ByteString, fromBase64, toBase64 } from '../data/byte-string.js'
 import type { HistoryResponse } from '../data/cluster/history.js'
 import type { FolderUsage } from '../data/keys/space-usage.js'
 import type { MemberClient } from './member-client.js'

@@ -1,4 +1,4 @@
-import { fromBase64, fromText, toBase64, toBytes } from '../data/byte-string.js'
+import { fromBase64, fromText, toBase64, toBytes } from '../../src/base/bytes/byte-string.js'
 import { CallFailure, type MemberClient } from './member-client.js'
 import type { SnapshotResponse } from './messages.js'
 

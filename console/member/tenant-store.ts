@@ -1,4 +1,6 @@
 /** Reads and writes tenants, which the cluster stores as roles, as `etcdctl tenant` does. */
+
+import { fromBase64, fromBytes, toBase64, toBytes } from '../../src/base/bytes/byte-string.js'
 import {
   TENANTS_MAX,
   type Tenant,
@@ -8,7 +10,6 @@ import {
   tenantRole,
 } from '../../src/core/auth/tenant-role.js'
 import type { Permission as RolePermission } from '../../src/wire/mvccpb.js'
-import { fromBase64, fromBytes, toBase64, toBytes } from '../data/byte-string.js'
 import type { MemberClient } from './member-client.js'
 import type { Permission } from './messages.js'
 

@@ -1,5 +1,5 @@
+import { type ByteString, fromText, toBase64 } from '../../src/base/bytes/byte-string.js'
 import { V3_ROOT_NEEDED } from '../../src/base/v2/auth-errors.js'
-import { type ByteString, fromText, toBase64 } from '../data/byte-string.js'
 import { CallFailure, type MemberClient } from './member-client.js'
 import { CREDENTIALS_HEADER, failureOf, failureOfText } from './responses.js'
 

@@ -1,4 +1,4 @@
-import { type ByteString, fromText } from '../data/byte-string.js'
+import { type ByteString, fromText } from '../../src/base/bytes/byte-string.js'
 import {
   type Calls,
   isLost,

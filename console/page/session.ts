@@ -1,5 +1,5 @@
-import type { ByteString } from '../data/byte-string.js'
-import { countOf } from '../data/format-numbers.js'
+import type { ByteString } from '../../src/base/bytes/byte-string.js'
+import { countOf } from '../../src/base/format/count-text.js'
 import { KeyBookmarks } from '../data/keys/key-bookmarks.js'
 import { healthOf, readCluster } from '../member/cluster-reader.js'
 import { MemberClient, type MemberClientOptions } from '../member/member-client.js'

@@ -1,4 +1,4 @@
-import type { ByteString } from '../data/byte-string.js'
+import type { ByteString } from '../../src/base/bytes/byte-string.js'
 import { CallFailure, type MemberClient } from '../member/member-client.js'
 import { button, type Child, h, present } from './elements.js'
 import type { Session } from './session.js'

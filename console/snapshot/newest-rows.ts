@@ -1,12 +1,12 @@
+import { type ByteString, fromBytes, toBytes } from '../../src/base/bytes/byte-string.js'
 import {
   ROW_KEY_BYTES,
   readMain,
   readSub,
   TOMBSTONE_KEY_BYTES,
 } from '../../src/core/mvcc/row-key.js'
+import type { ImportEntry } from '../../src/key-restore/files/import-file.js'
 import { Reader, WireError } from '../../src/wire/reader.js'
-import { type ByteString, fromBytes, toBytes } from '../data/byte-string.js'
-import type { ImportEntry } from '../data/files/import-file.js'
 import { sizeText } from '../data/format-numbers.js'
 
 /** Tags of the fields of mvccpb.KeyValue. */

@@ -1,13 +1,13 @@
 /** Reads the keys of an `etcdctl snapshot save` file: a bbolt database followed by its SHA-256. */
 
 import { sha256 } from '@noble/hashes/sha2.js'
+import { type ByteString, fromBytes } from '../../src/base/bytes/byte-string.js'
+import { countText } from '../../src/base/format/count-text.js'
+import { type ImportFile, leaseNotes } from '../../src/key-restore/files/import-file.js'
 import { BoltFile } from '../../src/store/bolt/bolt-file.js'
 import { beginsDatabase, DATABASE_MAGIC_END } from '../../src/store/bolt/bolt-format.js'
 import { BoltFileError, type BoltPage } from '../../src/store/bolt/bolt-page.js'
 import { WireError } from '../../src/wire/reader.js'
-import { type ByteString, fromBytes } from '../data/byte-string.js'
-import { type ImportFile, leaseNotes } from '../data/files/import-file.js'
-import { countText } from '../data/format-numbers.js'
 import { CHUNK_BYTES, ChunkedFile } from './chunked-file.js'
 import { NewestRows } from './newest-rows.js'
 

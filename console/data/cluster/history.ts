@@ -1,5 +1,6 @@
 /** A member's metrics of the last hour, as time series that may have gaps. */
-import { countText, latencyText, rateText, sizeText } from '../format-numbers.js'
+import { countText } from '../../../src/base/format/count-text.js'
+import { latencyText, rateText, sizeText } from '../format-numbers.js'
 
 export const HOUR_MS = 3_600_000
 

@@ -1,5 +1,8 @@
 /** Converts between a tenant and the text in its form and its table row. */
+
+import { type ByteString, fromBytes, toBytes } from '../../../src/base/bytes/byte-string.js'
 import { bytesFromText, textFromBytes } from '../../../src/base/bytes/byte-text.js'
+import { keyOfName } from '../../../src/base/format/key-name.js'
 import { parseByteSize } from '../../../src/cmd/etcdctl/arguments/byte-size.js'
 import {
   isSizeLimit,
@@ -9,8 +12,6 @@ import {
   type TenantLimit,
   type TenantLimits,
 } from '../../../src/core/auth/tenant-role.js'
-import { type ByteString, fromBytes, toBytes } from '../byte-string.js'
-import { keyOfName } from '../keys/key-name.js'
 
 type FormValues = Readonly<Record<string, string>>
 

@@ -1,5 +1,6 @@
+import { countText } from '../../../src/base/format/count-text.js'
 import type { MemberMetrics } from '../../../src/diagnosis/member-metrics.js'
-import { countText, sizeText } from '../format-numbers.js'
+import { sizeText } from '../format-numbers.js'
 import { exactSizeText } from './tenant-form.js'
 
 const NAME = 'etcd_server_tenant'

@@ -1,4 +1,4 @@
-import type { ByteString } from '../byte-string.js'
+import type { ByteString } from '../../../src/base/bytes/byte-string.js'
 
 const RECENT_MAX = 10
 /** The oldest pins are dropped beyond this limit. */

@@ -1,4 +1,4 @@
-import { type ByteString, keyAfter, prefixEnd } from '../byte-string.js'
+import { type ByteString, keyAfter, prefixEnd } from '../../../src/base/bytes/byte-string.js'
 
 /** An entry at one level of the key tree: a key, or a folder of keys that share a prefix. */
 export type Entry =

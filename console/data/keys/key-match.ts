@@ -1,5 +1,5 @@
-import { type ByteString, fromText, toText } from '../byte-string.js'
-import { CHARACTER, escaped, keyOfName, nameOfKey } from './key-name.js'
+import { type ByteString, fromText, toText } from '../../../src/base/bytes/byte-string.js'
+import { CHARACTER, escaped, keyOfName, nameOfKey } from '../../../src/base/format/key-name.js'
 
 /** The scopes of a search. */
 export const SEARCH_SCOPES = ['names', 'values'] as const

@@ -1,5 +1,5 @@
-import { type ByteString, prefixEnd } from '../byte-string.js'
-import { nameOfKey } from './key-name.js'
+import { type ByteString, prefixEnd } from '../../../src/base/bytes/byte-string.js'
+import { nameOfKey } from '../../../src/base/format/key-name.js'
 
 /** The kind of range that a key and a range end describe, in `etcdctl` terms. */
 type RangeKind = 'key' | 'prefix' | 'from' | 'range' | 'all'

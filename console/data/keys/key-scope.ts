@@ -1,8 +1,9 @@
 /** The one description of the keys that a bulk action counts, lists and writes. */
+
+import { type ByteString, prefixEnd } from '../../../src/base/bytes/byte-string.js'
+import { nameOfKey } from '../../../src/base/format/key-name.js'
 import { type KeyRange, rangeOfKey } from '../../../src/key-restore/key-store.js'
-import { type ByteString, prefixEnd } from '../byte-string.js'
 import { matcher, type SearchScope } from './key-match.js'
-import { nameOfKey } from './key-name.js'
 
 /** The keys of a list: those with a prefix, narrowed by a search if there is one. */
 export interface ListScope {

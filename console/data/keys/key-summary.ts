@@ -1,6 +1,11 @@
+import {
+  type ByteString,
+  fromBase64,
+  toText,
+  truncateUtf8,
+} from '../../../src/base/bytes/byte-string.js'
 import { visibleText } from '../../../src/base/format/visible-text.js'
 import type { KeyValue } from '../../member/messages.js'
-import { type ByteString, fromBase64, toText, truncateUtf8 } from '../byte-string.js'
 import { idName } from '../hex-ids.js'
 import { readKubernetes } from '../kubernetes/kubernetes-object.js'
 

@@ -1,6 +1,8 @@
 /** Reports how precisely a time of day maps to a revision. */
+
+import { countOf, countText } from '../../../src/base/format/count-text.js'
 import type { PastRevision } from '../../../src/key-restore/revision-times.js'
-import { countOf, countText, durationText } from '../format-numbers.js'
+import { durationText } from '../format-numbers.js'
 
 /** `14:05:00`, with the date if it is not today. */
 export function momentText(timeMs: number, nowMs: number): string {

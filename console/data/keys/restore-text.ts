@@ -1,7 +1,8 @@
 /** Describes the keys that a restore leaves out. */
+
+import { countOf } from '../../../src/base/format/count-text.js'
+import { keyListText } from '../../../src/base/format/key-name.js'
 import type { Outcome, OutcomeCount, RestoreReport } from '../../../src/key-restore/report.js'
-import { countOf } from '../format-numbers.js'
-import { keyListText } from './key-name.js'
 
 /** Each reason for one key, and for several. */
 const REASONS: readonly (readonly [Outcome, string, string])[] = [

@@ -1,4 +1,4 @@
-import type { ByteString } from '../byte-string.js'
+import type { ByteString } from '../../../src/base/bytes/byte-string.js'
 
 /** The key count and size of one folder. */
 export interface FolderUsage {

@@ -1,4 +1,4 @@
-import { type ByteString, toBase64, toText } from '../byte-string.js'
+import { type ByteString, toBase64, toText } from '../../../src/base/bytes/byte-string.js'
 import { numberedFields, readFields, type WireField } from '../values/protobuf.js'
 import { type YamlNode, yamlText } from '../values/yaml-text.js'
 import { KINDS, MESSAGES } from './kubernetes-types.js'

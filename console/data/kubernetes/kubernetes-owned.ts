@@ -1,4 +1,4 @@
-import type { ByteString } from '../byte-string.js'
+import type { ByteString } from '../../../src/base/bytes/byte-string.js'
 import { shellWord } from '../shell-word.js'
 import { isKubernetes, readKubernetes } from './kubernetes-object.js'
 

@@ -1,4 +1,10 @@
-import { type ByteString, fromBase64, fromText, toBase64, toText } from '../byte-string.js'
+import {
+  type ByteString,
+  fromBase64,
+  fromText,
+  toBase64,
+  toText,
+} from '../../../src/base/bytes/byte-string.js'
 
 /**
  * How a value is encoded in the editor so that only the user's edits change it. The editor

@@ -1,5 +1,5 @@
+import type { ByteString } from '../../../src/base/bytes/byte-string.js'
 import type { EditorLanguage } from '../../editor/syntax-problem.js'
-import type { ByteString } from '../byte-string.js'
 import { languageOf } from './highlight.js'
 
 /** Guesses the language in which to validate a value, from its key's extension or its text. */

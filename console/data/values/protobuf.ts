@@ -1,4 +1,4 @@
-import { type ByteString, toBase64, toText } from '../byte-string.js'
+import { type ByteString, toBase64, toText } from '../../../src/base/bytes/byte-string.js'
 import type { YamlNode } from './yaml-text.js'
 
 /** A field in wire format: a number, or the bytes of a length-delimited field. */

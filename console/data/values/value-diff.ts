@@ -1,4 +1,4 @@
-import type { ByteString } from '../byte-string.js'
+import type { ByteString } from '../../../src/base/bytes/byte-string.js'
 import { type DiffLine, diffText } from './line-diff.js'
 import { bestFormat, formatValue, supportsFormat, type ValueFormat } from './value-formats.js'
 

@@ -1,4 +1,4 @@
-import { type ByteString, toBase64, toText } from '../byte-string.js'
+import { type ByteString, toBase64, toText } from '../../../src/base/bytes/byte-string.js'
 import { isKubernetes, readKubernetes } from '../kubernetes/kubernetes-object.js'
 import { numberedFields, readFields } from './protobuf.js'
 import { yamlText } from './yaml-text.js'

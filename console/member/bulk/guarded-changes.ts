@@ -1,5 +1,5 @@
-import { countOf, countText } from '../../data/format-numbers.js'
-import { keyListText } from '../../data/keys/key-name.js'
+import { countOf, countText } from '../../../src/base/format/count-text.js'
+import { keyListText } from '../../../src/base/format/key-name.js'
 import { type GuardedChange, GuardedWriter } from '../guarded-writer.js'
 import { type RepeatingCalls, UnknownOutcome } from '../lost-response.js'
 

@@ -1,6 +1,6 @@
 /** Reads the keys of a scope. */
-import { type ByteString, fromBase64 } from '../../data/byte-string.js'
-import { LISTED_KEYS_MAX } from '../../data/keys/key-name.js'
+import { type ByteString, fromBase64 } from '../../../src/base/bytes/byte-string.js'
+import { LISTED_KEYS_MAX } from '../../../src/base/format/key-name.js'
 import { dependsOnValues, filterOf, type ListScope } from '../../data/keys/key-scope.js'
 import { type KeyScanOptions, type KeyScanPart, scanKeys } from '../key-scan.js'
 import type { KeyValue } from '../messages.js'

@@ -1,7 +1,7 @@
 /** Copies or moves the keys of a selection to another prefix. */
-import { type ByteString, fromBase64 } from '../../data/byte-string.js'
-import { countOf } from '../../data/format-numbers.js'
-import { keyListText, LISTED_KEYS_MAX, nameOfKey } from '../../data/keys/key-name.js'
+import { type ByteString, fromBase64 } from '../../../src/base/bytes/byte-string.js'
+import { countOf } from '../../../src/base/format/count-text.js'
+import { keyListText, LISTED_KEYS_MAX, nameOfKey } from '../../../src/base/format/key-name.js'
 import { KeyReader } from '../key-reader.js'
 import type { KeyValue } from '../messages.js'
 import { type BulkOptions, GuardedChanges } from './guarded-changes.js'

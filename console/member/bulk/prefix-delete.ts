@@ -1,6 +1,6 @@
 /** Deletes the keys of a selection. */
-import { type ByteString, fromBase64, toBase64 } from '../../data/byte-string.js'
-import { countOf } from '../../data/format-numbers.js'
+import { type ByteString, fromBase64, toBase64 } from '../../../src/base/bytes/byte-string.js'
+import { countOf } from '../../../src/base/format/count-text.js'
 import { rangeOf } from '../../data/keys/key-scope.js'
 import { KeyReader } from '../key-reader.js'
 import { UnknownOutcome } from '../lost-response.js'

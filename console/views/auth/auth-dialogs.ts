@@ -1,5 +1,5 @@
-import { type ByteString, prefixEnd, toBase64 } from '../../data/byte-string.js'
-import { keyOfName } from '../../data/keys/key-name.js'
+import { type ByteString, prefixEnd, toBase64 } from '../../../src/base/bytes/byte-string.js'
+import { keyOfName } from '../../../src/base/format/key-name.js'
 import { rangeText } from '../../data/keys/key-range.js'
 import { nameText } from '../../data/user-name.js'
 import {

@@ -1,3 +1,4 @@
+import { nameOfKey } from '../../../src/base/format/key-name.js'
 import { TENANT_LIMITS, type Tenant } from '../../../src/core/auth/tenant-role.js'
 import { writeAddress } from '../../data/address.js'
 import {
@@ -7,7 +8,6 @@ import {
   prefixOf,
   tenantOfForm,
 } from '../../data/cluster/tenant-form.js'
-import { nameOfKey } from '../../data/keys/key-name.js'
 import { addTenant, removeTenant, updateTenant } from '../../member/tenant-store.js'
 import { button, h, link, row, table } from '../../page/elements.js'
 import { type FormDialogOptions, type FormField, showFormDialog } from '../../page/form-dialog.js'

@@ -1,10 +1,11 @@
+import { countText } from '../../../src/base/format/count-text.js'
 import { visibleText } from '../../../src/base/format/visible-text.js'
 import {
   busiestGroups,
   type ClientGroup,
   librariesOf,
 } from '../../../src/diagnosis/client-groups.js'
-import { countText, rateText, sizeText } from '../../data/format-numbers.js'
+import { rateText, sizeText } from '../../data/format-numbers.js'
 import { type ClientsOutcome, readClients } from '../../member/clients-reader.js'
 import { button, type Child, h, row, table } from '../../page/elements.js'
 import { emptyBox, fill, type ViewOptions } from '../../page/view.js'

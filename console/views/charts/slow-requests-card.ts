@@ -1,6 +1,7 @@
+import { countOf } from '../../../src/base/format/count-text.js'
+import { nameOfKey } from '../../../src/base/format/key-name.js'
 import { writeAddress } from '../../data/address.js'
-import { countOf, latencyText } from '../../data/format-numbers.js'
-import { nameOfKey } from '../../data/keys/key-name.js'
+import { latencyText } from '../../data/format-numbers.js'
 import { rangeKind, rangeText } from '../../data/keys/key-range.js'
 import {
   readSlowRequests,

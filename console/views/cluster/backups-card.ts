@@ -1,7 +1,8 @@
+import { countText } from '../../../src/base/format/count-text.js'
 import { restoreLossSeconds, restoreLossText } from '../../../src/diagnosis/restore-loss.js'
 import { type BackupState, backupsOf } from '../../data/cluster/backup-state.js'
 import { type ClusterReport, nameOf } from '../../data/cluster/examination.js'
-import { countText, durationText } from '../../data/format-numbers.js'
+import { durationText } from '../../data/format-numbers.js'
 import { type Child, h, row, table } from '../../page/elements.js'
 
 const COLUMNS = [

@@ -1,6 +1,7 @@
+import { countText } from '../../../src/base/format/count-text.js'
 import { writeAddress } from '../../data/address.js'
 import type { Alarm } from '../../data/cluster/alarms.js'
-import { countText, sizeText } from '../../data/format-numbers.js'
+import { sizeText } from '../../data/format-numbers.js'
 import { idName } from '../../data/hex-ids.js'
 import {
   type ClusterState,

@@ -1,4 +1,4 @@
-import { countOf } from '../../data/format-numbers.js'
+import { countOf } from '../../../src/base/format/count-text.js'
 import { h, svg } from '../../page/elements.js'
 import { enlargeButton } from '../../page/enlarge-button.js'
 

@@ -1,4 +1,4 @@
-import { sanitizeFileName } from '../../data/files/file-name.js'
+import { sanitizeFileName } from '../../data/file-name.js'
 import { sizeText } from '../../data/format-numbers.js'
 import { type Job, jobsOf } from '../../jobs/job-list.js'
 import { needsV2User, readSnapshot } from '../../member/snapshot-reader.js'

@@ -1,4 +1,4 @@
-import type { ByteString } from '../../data/byte-string.js'
+import type { ByteString } from '../../../src/base/bytes/byte-string.js'
 import type { DiffLine } from '../../data/values/line-diff.js'
 import { diffValues } from '../../data/values/value-diff.js'
 import { h } from '../../page/elements.js'

@@ -1,4 +1,4 @@
-import { type ByteString, fromBase64 } from '../../data/byte-string.js'
+import { type ByteString, fromBase64 } from '../../../src/base/bytes/byte-string.js'
 import { type EditFormat, editedText, editFormatOf } from '../../data/values/edited-text.js'
 import { editorLanguageOf } from '../../data/values/editor-language.js'
 import type { EditorLanguage } from '../../editor/syntax-problem.js'

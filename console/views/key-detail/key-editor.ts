@@ -1,5 +1,10 @@
-import { type ByteString, fromBase64, fromBytes, toBase64 } from '../../data/byte-string.js'
-import { countText } from '../../data/format-numbers.js'
+import {
+  type ByteString,
+  fromBase64,
+  fromBytes,
+  toBase64,
+} from '../../../src/base/bytes/byte-string.js'
+import { countText } from '../../../src/base/format/count-text.js'
 import { valueOfEdited } from '../../data/values/edited-text.js'
 import { prettyJson } from '../../data/values/value-formats.js'
 import type { Editor } from '../../editor/editor.js'

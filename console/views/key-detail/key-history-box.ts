@@ -1,5 +1,6 @@
-import { type ByteString, fromBase64 } from '../../data/byte-string.js'
-import { countText, sizeText } from '../../data/format-numbers.js'
+import { type ByteString, fromBase64 } from '../../../src/base/bytes/byte-string.js'
+import { countText } from '../../../src/base/format/count-text.js'
+import { sizeText } from '../../data/format-numbers.js'
 import { findDeletion } from '../../member/deleted-key.js'
 import { versionsBefore } from '../../member/key-history.js'
 import type { KeyReader } from '../../member/key-reader.js'

@@ -1,5 +1,5 @@
-import type { ByteString } from '../../data/byte-string.js'
-import { nameOfKey } from '../../data/keys/key-name.js'
+import type { ByteString } from '../../../src/base/bytes/byte-string.js'
+import { nameOfKey } from '../../../src/base/format/key-name.js'
 import type { Ownership } from '../../data/kubernetes/kubernetes-owned.js'
 import { KeyWriter } from '../../member/key-writer.js'
 import type { KeyValue } from '../../member/messages.js'

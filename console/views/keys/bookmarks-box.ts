@@ -1,6 +1,6 @@
+import type { ByteString } from '../../../src/base/bytes/byte-string.js'
+import { nameOfKey } from '../../../src/base/format/key-name.js'
 import { writeAddress } from '../../data/address.js'
-import type { ByteString } from '../../data/byte-string.js'
-import { nameOfKey } from '../../data/keys/key-name.js'
 import { button, h, link } from '../../page/elements.js'
 import type { Session } from '../../page/session.js'
 

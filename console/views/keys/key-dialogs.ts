@@ -1,6 +1,6 @@
-import { type ByteString, fromText } from '../../data/byte-string.js'
+import { type ByteString, fromText } from '../../../src/base/bytes/byte-string.js'
+import { keyOfName, nameOfKey } from '../../../src/base/format/key-name.js'
 import { leaseOfName } from '../../data/hex-ids.js'
-import { keyOfName, nameOfKey } from '../../data/keys/key-name.js'
 import { KeyWriter } from '../../member/key-writer.js'
 import { showFormDialog } from '../../page/form-dialog.js'
 import type { ViewOptions } from '../../page/view.js'

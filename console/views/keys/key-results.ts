@@ -1,7 +1,12 @@
-import { type ByteString, fromBase64, fromText, keyAfter } from '../../data/byte-string.js'
-import { countOf, countText } from '../../data/format-numbers.js'
+import {
+  type ByteString,
+  fromBase64,
+  fromText,
+  keyAfter,
+} from '../../../src/base/bytes/byte-string.js'
+import { countOf, countText } from '../../../src/base/format/count-text.js'
+import { nameOfKey } from '../../../src/base/format/key-name.js'
 import { excerptAt, type FoundKey, matcher, sortedKeys } from '../../data/keys/key-match.js'
-import { nameOfKey } from '../../data/keys/key-name.js'
 import { readKubernetes } from '../../data/kubernetes/kubernetes-object.js'
 import { KeyReader } from '../../member/key-reader.js'
 import { scanKeys } from '../../member/key-scan.js'

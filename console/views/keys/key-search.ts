@@ -1,6 +1,6 @@
-import { type ByteString, fromText } from '../../data/byte-string.js'
+import { type ByteString, fromText } from '../../../src/base/bytes/byte-string.js'
+import { keyOfName, nameOfKey } from '../../../src/base/format/key-name.js'
 import { ORDERS, type Order, SEARCH_SCOPES, type SearchScope } from '../../data/keys/key-match.js'
-import { keyOfName, nameOfKey } from '../../data/keys/key-name.js'
 import { h, labelled } from '../../page/elements.js'
 
 /** Which keys are shown. */

@@ -1,4 +1,4 @@
-import type { ByteString } from '../../data/byte-string.js'
+import type { ByteString } from '../../../src/base/bytes/byte-string.js'
 import { sizeText } from '../../data/format-numbers.js'
 import { type KeySummary, summaryOf } from '../../data/keys/key-summary.js'
 import type { KeyReader } from '../../member/key-reader.js'

@@ -1,5 +1,5 @@
-import { fromText } from '../../data/byte-string.js'
-import { countText } from '../../data/format-numbers.js'
+import { fromText } from '../../../src/base/bytes/byte-string.js'
+import { countText } from '../../../src/base/format/count-text.js'
 import { editedText, editFormatOf, valueOfEdited } from '../../data/values/edited-text.js'
 import type { V2Keys, V2Node } from '../../member/v2-keys.js'
 import { V2Conflict, V2Writer } from '../../member/v2-writer.js'

@@ -1,5 +1,5 @@
+import { toText } from '../../../src/base/bytes/byte-string.js'
 import { writeAddress } from '../../data/address.js'
-import { toText } from '../../data/byte-string.js'
 import { V2Keys } from '../../member/v2-keys.js'
 import { h, link } from '../../page/elements.js'
 import { showFormDialog } from '../../page/form-dialog.js'

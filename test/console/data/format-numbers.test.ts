@@ -1,11 +1,7 @@
 // Goal: sizes, durations, latencies and counts are formatted briefly. Method: fixed cases.
 import { expect, test } from 'vitest'
-import {
-  countOf,
-  durationText,
-  latencyText,
-  sizeText,
-} from '../../../console/data/format-numbers.js'
+import { durationText, latencyText, sizeText } from '../../../console/data/format-numbers.js'
+import { countOf } from '../../../src/base/format/count-text.js'
 
 test('numbers are formatted briefly', () => {
   expect([0, 1023, 1536, 2 ** 31].map(sizeText)).toEqual(['0 B', '1023 B', '1.5 KiB', '2.0 GiB'])

@@ -1,9 +1,9 @@
 // Goal: a scan returns each key of one revision once, in small responses for any value size.
 // Method: a fake store of a few thousand keys that records requests.
 import { expect, test } from 'vitest'
-import { fromBase64, toBase64 } from '../../../console/data/byte-string.js'
 import { scanKeys } from '../../../console/member/key-scan.js'
 import type { MemberClient } from '../../../console/member/member-client.js'
+import { fromBase64, toBase64 } from '../../../src/base/bytes/byte-string.js'
 
 interface Asked {
   readonly key: string

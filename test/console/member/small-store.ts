@@ -1,6 +1,6 @@
-import { fromBase64, toBase64 } from '../../../console/data/byte-string.js'
 import type { Calls } from '../../../console/member/lost-response.js'
 import type { KeyValue } from '../../../console/member/messages.js'
+import { fromBase64, toBase64 } from '../../../src/base/bytes/byte-string.js'
 
 interface Range {
   readonly key: string

@@ -1,6 +1,6 @@
+import { countOf, countText } from '../../../../src/base/format/count-text.js'
+import { keyOfName, nameOfKey } from '../../../../src/base/format/key-name.js'
 import { writeAddress } from '../../../data/address.js'
-import { countOf, countText } from '../../../data/format-numbers.js'
-import { keyOfName, nameOfKey } from '../../../data/keys/key-name.js'
 import { type ListScope, scopeText } from '../../../data/keys/key-scope.js'
 import { type Job, jobsOf } from '../../../jobs/job-list.js'
 import type { Selection } from '../../../member/bulk/key-selection.js'

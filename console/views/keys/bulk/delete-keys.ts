@@ -1,4 +1,4 @@
-import { countOf, countText } from '../../../data/format-numbers.js'
+import { countOf, countText } from '../../../../src/base/format/count-text.js'
 import { type ListScope, scopeText } from '../../../data/keys/key-scope.js'
 import { type Job, jobsOf } from '../../../jobs/job-list.js'
 import type { Selection } from '../../../member/bulk/key-selection.js'

@@ -1,7 +1,7 @@
 /** What the dialogs of the bulk actions have in common. */
-import type { ByteString } from '../../../data/byte-string.js'
-import { countOf } from '../../../data/format-numbers.js'
-import { nameOfKey } from '../../../data/keys/key-name.js'
+import type { ByteString } from '../../../../src/base/bytes/byte-string.js'
+import { countOf } from '../../../../src/base/format/count-text.js'
+import { nameOfKey } from '../../../../src/base/format/key-name.js'
 import type { ListScope } from '../../../data/keys/key-scope.js'
 import { type Selection, selectKeys } from '../../../member/bulk/key-selection.js'
 import { type Child, h } from '../../../page/elements.js'

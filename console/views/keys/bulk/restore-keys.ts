@@ -1,3 +1,5 @@
+import type { ByteString } from '../../../../src/base/bytes/byte-string.js'
+import { countOf, countText } from '../../../../src/base/format/count-text.js'
 import {
   planRestore,
   type RestorePlan,
@@ -16,8 +18,6 @@ import {
 } from '../../../../src/key-restore/restore.js'
 import { historyAt } from '../../../../src/key-restore/scan.js'
 import { writeAddress } from '../../../data/address.js'
-import type { ByteString } from '../../../data/byte-string.js'
-import { countOf, countText } from '../../../data/format-numbers.js'
 import { filterOf, type KeyScope, rangeOf, scopeText } from '../../../data/keys/key-scope.js'
 import { samplesText, skippedTexts } from '../../../data/keys/restore-text.js'
 import { type Job, jobsOf } from '../../../jobs/job-list.js'

@@ -1,9 +1,9 @@
 // Goal: keys can be found by part of their name or value, by modification order, and as recent or
 // pinned keys. Method: fixed cases, and a browser storage that throws.
 import { describe, expect, test } from 'vitest'
-import { fromText } from '../../../../console/data/byte-string.js'
 import { KeyBookmarks } from '../../../../console/data/keys/key-bookmarks.js'
 import { excerptAt, matcher, sortedKeys } from '../../../../console/data/keys/key-match.js'
+import { fromText } from '../../../../src/base/bytes/byte-string.js'
 
 describe('a search', () => {
   test('is case-insensitive, and works in binary values', () => {

@@ -3,15 +3,15 @@
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { readAddress, writeAddress } from '../../../../console/data/address.js'
+import { type Entry, entriesOf } from '../../../../console/data/keys/key-level.js'
+import { rangeText } from '../../../../console/data/keys/key-range.js'
 import {
   type ByteString,
   fromText,
   prefixEnd,
   toBytes,
-} from '../../../../console/data/byte-string.js'
-import { type Entry, entriesOf } from '../../../../console/data/keys/key-level.js'
-import { keyOfName, nameOfKey } from '../../../../console/data/keys/key-name.js'
-import { rangeText } from '../../../../console/data/keys/key-range.js'
+} from '../../../../src/base/bytes/byte-string.js'
+import { keyOfName, nameOfKey } from '../../../../src/base/format/key-name.js'
 import { prefixEnd as prefixEndOfBytes } from '../../../../src/base/prefix-end.js'
 
 const bytes = fc

@@ -4,7 +4,6 @@
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { parse } from 'yaml'
-import { fromText } from '../../../../console/data/byte-string.js'
 import { readKubernetes } from '../../../../console/data/kubernetes/kubernetes-object.js'
 import { highlight, type Language, languageOf } from '../../../../console/data/values/highlight.js'
 import { numberMeaning } from '../../../../console/data/values/number-meaning.js'
@@ -15,6 +14,7 @@ import {
   supportsFormat,
 } from '../../../../console/data/values/value-formats.js'
 import { type YamlNode, yamlText } from '../../../../console/data/values/yaml-text.js'
+import { fromText } from '../../../../src/base/bytes/byte-string.js'
 
 /** Encodes message fields: a number is a varint below 128, and anything else is length-prefixed. */
 const message = (...fields: readonly (readonly [number, string | number])[]): string =>

@@ -1,7 +1,6 @@
 // Goal: values are shown and edited without a change that the user did not make. Method: fixed cases and random values.
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
-import { fromText, toText, truncateUtf8 } from '../../../../console/data/byte-string.js'
 import {
   editedText,
   editFormatOf,
@@ -15,6 +14,7 @@ import {
   prettyJson,
   supportsFormat,
 } from '../../../../console/data/values/value-formats.js'
+import { fromText, toText, truncateUtf8 } from '../../../../src/base/bytes/byte-string.js'
 
 describe('a value', () => {
   test('is first shown in the most informative format', () => {

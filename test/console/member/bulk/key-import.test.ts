@@ -2,12 +2,12 @@
 // that changed since the preview. Method: a small fake store.
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
-import { fromBytes, fromText } from '../../../../console/data/byte-string.js'
-import { decodeTextFile } from '../../../../console/data/files/file-text.js'
-import { readImport } from '../../../../console/data/files/import-entries.js'
 import { exportKeys } from '../../../../console/member/bulk/key-export.js'
 import { planImport, runImport } from '../../../../console/member/bulk/key-import.js'
 import { RepeatingCalls } from '../../../../console/member/lost-response.js'
+import { fromBytes, fromText } from '../../../../src/base/bytes/byte-string.js'
+import { decodeTextFile } from '../../../../src/key-restore/files/file-text.js'
+import { readImport } from '../../../../src/key-restore/files/import-entries.js'
 import { SmallStore } from '../small-store.js'
 
 const { signal } = new AbortController()

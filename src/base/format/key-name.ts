@@ -1,5 +1,5 @@
-import { type ByteString, fromText, toText } from '../byte-string.js'
-import { countText } from '../format-numbers.js'
+import { type ByteString, fromText, toText } from '../bytes/byte-string.js'
+import { countText } from './count-text.js'
 
 /** Invisible characters, including bidirectional controls. */
 const INVISIBLE = /[\p{Cc}\p{Cf}\p{Zl}\p{Zp}\p{Cs}\p{Co}\p{Cn}]/u

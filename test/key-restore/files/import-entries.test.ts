@@ -1,10 +1,10 @@
 // Goal: an import file is read correctly however it was saved, or rejected with the line of the
 // error. Method: files as people, editors and spreadsheets save them.
 import { describe, expect, test } from 'vitest'
-import { fromText } from '../../../../console/data/byte-string.js'
-import { decodeTextFile } from '../../../../console/data/files/file-text.js'
-import { movedEntries, readImport } from '../../../../console/data/files/import-entries.js'
-import type { JsonEncoding } from '../../../../console/data/files/import-json.js'
+import { fromText } from '../../../src/base/bytes/byte-string.js'
+import { decodeTextFile } from '../../../src/key-restore/files/file-text.js'
+import { movedEntries, readImport } from '../../../src/key-restore/files/import-entries.js'
+import type { JsonEncoding } from '../../../src/key-restore/files/import-json.js'
 
 const entriesOf = (file: string | Uint8Array, encoding: JsonEncoding = 'file') => {
   const text = decodeTextFile(Uint8Array.from(Buffer.from(file)))

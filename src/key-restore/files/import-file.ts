@@ -1,6 +1,6 @@
 /** The types and helpers that the parsers of import files share. */
-import { type ByteString, fromBase64 } from '../byte-string.js'
-import { countOf } from '../format-numbers.js'
+import { type ByteString, fromBase64 } from '../../base/bytes/byte-string.js'
+import { countOf } from '../../base/format/count-text.js'
 
 /** The memory limit: for a whole text file, or for the selected keys of a snapshot of any size. */
 export const IMPORT_BYTES_MAX = 256 * 1024 * 1024
@@ -34,6 +34,7 @@ export const leaseNotes = (count: number): string[] =>
   count === 0
     ? []
     : [
-        `${countOf(count, 'key')} had a lease. Leases are not imported, so new keys never expire. ` +
+        `${countOf(count, 'key')} had a lease. ` +
+          'Leases are not imported, so new keys never expire. ' +
           'An imported lock stays locked until you delete its key.',
       ]

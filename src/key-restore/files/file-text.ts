@@ -1,5 +1,5 @@
 /** Detects the encoding of a text file and decodes it. */
-import { textFromBytes } from '../../../src/base/bytes/byte-text.js'
+import { textFromBytes } from '../../base/bytes/byte-text.js'
 
 /** The encoding in which spreadsheets save CSV by default. */
 const LEGACY = 'windows-1252'

@@ -1,5 +1,5 @@
-import type { ByteString } from '../byte-string.js'
-import { nameOfKey } from '../keys/key-name.js'
+import type { ByteString } from '../../src/base/bytes/byte-string.js'
+import { nameOfKey } from '../../src/base/format/key-name.js'
 
 /** Makes a string safe for a file name: letters, digits, `_`, `.` and `-`, and no leading dot. */
 export const sanitizeFileName = (text: string): string =>

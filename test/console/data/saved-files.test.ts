@@ -1,8 +1,8 @@
 // Goal: keys and values stay inert text in the files that the console saves. Method: fixed cases
 // that spreadsheets and file systems would interpret.
 import { expect, test } from 'vitest'
-import { csvLine } from '../../../../console/data/files/csv.js'
-import { fileNameOf, sanitizeFileName } from '../../../../console/data/files/file-name.js'
+import { fileNameOf, sanitizeFileName } from '../../../console/data/file-name.js'
+import { csvLine } from '../../../src/key-restore/files/csv.js'
 
 test('CSV cells are quoted, and formulas are escaped', () => {
   expect(csvLine('a', 'b "c", d', 'two\nlines')).toBe('a,"b ""c"", d","two\nlines"\r\n')

@@ -1,6 +1,6 @@
 /**
- * Keys and values are bytes. The console holds them as strings with one character per byte, which
- * can be compared, concatenated, used as map keys and passed to `btoa`.
+ * Keys and values are bytes. The console and the file formats hold them as strings with one
+ * character per byte, which can be compared, concatenated, used as map keys and passed to `btoa`.
  */
 export type ByteString = string
 

@@ -1,6 +1,7 @@
 /** Parses the keys of a JSON file from etcdctl, the console, Consul, or written by hand. */
-import { fromText } from '../byte-string.js'
-import { countOf } from '../format-numbers.js'
+import { isError } from '../../base/any-realm.js'
+import { fromText } from '../../base/bytes/byte-string.js'
+import { countOf } from '../../base/format/count-text.js'
 import { decodeBase64, type ImportFile, leaseNotes, type ParsedEntry } from './import-file.js'
 import { jsonErrorLine } from './json-error.js'
 import { jsonMembers } from './json-members.js'
@@ -33,7 +34,7 @@ function parse(text: string): unknown {
   try {
     return JSON.parse(text)
   } catch (error) {
-    const message = error instanceof Error ? error.message : String(error)
+    const message = isError(error) ? error.message : String(error)
     throw new Error(`Line ${jsonErrorLine(text)} is not valid JSON: ${message}`)
   }
 }
@@ -79,7 +80,7 @@ function consulEntries(items: readonly Fields[], encoding: JsonEncoding): Import
   return { entries, notes: notes.filter((note) => note !== false) }
 }
 
-/** `{"key": value}` or `[{"key": …, "value": …}]`. Values other than strings keep their JSON text. */
+/** `{"key": value}` or `[{"key": …, "value": …}]`. Other values than strings keep their text. */
 function plainEntries(text: string, encoding: JsonEncoding): ImportFile<ParsedEntry> {
   const isBase64 = encoding === 'base64'
   let [scalars, nested] = [0, 0]

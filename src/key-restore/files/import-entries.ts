@@ -1,7 +1,7 @@
 /** Parses the keys of an import file. */
-import { type ByteString, fromText } from '../byte-string.js'
-import { countOf } from '../format-numbers.js'
-import { keyOfName, nameOfKey } from '../keys/key-name.js'
+import { type ByteString, fromText } from '../../base/bytes/byte-string.js'
+import { countOf } from '../../base/format/count-text.js'
+import { keyOfName, nameOfKey } from '../../base/format/key-name.js'
 import { unescapeFormula } from './csv.js'
 import { readCsv } from './csv-table.js'
 import {

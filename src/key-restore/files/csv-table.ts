@@ -107,6 +107,7 @@ function quoteError({ code }: Papa.ParseError, line: number): Error {
   return new Error(
     code === 'MissingQuotes'
       ? `The quote that opens in line ${line} is never closed.`
-      : `Line ${line} has text after a closing quote. Put the whole cell in quotes, and double each quote inside it.`,
+      : `Line ${line} has text after a closing quote. ` +
+          'Put the whole cell in quotes, and double each quote inside it.',
   )
 }
