@@ -6,8 +6,8 @@ import type { SlicedWork } from '../../base/scheduling/sliced-work.js'
 
 /** They list the sockets of all processes in the network namespace. */
 const TABLES = ['/proc/self/net/tcp', '/proc/self/net/tcp6']
-/** Local port, remote address and port, state, send queue, receive queue and inode. */
-const ROW = /^ *\d+: \w+:(\w+) (\w+):(\w+) (\w+) (\w+):(\w+) \S+ \S+ +\d+ +\d+ (\d+)/gm
+/** Local address and port, remote address and port, state, send queue, receive queue and inode. */
+const ROW = /^ *\d+: (\w+):(\w+) (\w+):(\w+) (\w+) (\w+):(\w+) \S+ \S+ +\d+ +\d+ (\d+)/gm
 const LISTENING = '0A'
 /** The inode of a socket that its process has closed. It keeps its unsent data. */
 const ORPHAN = '0'
@@ -36,15 +36,20 @@ export function* readSocketQueues(sendBytesMin: number): SlicedWork<SocketQueues
   const inodes = yield* socketInodes()
   const listeningPorts = new Set<string>()
   const sendQueues = new Map<string, number>()
+  // The kernel repeats rows if other sockets are created between two reads.
+  const counted = new Set<string>()
   let bytes = 0
   const addRows = (rows: string): void => {
     for (const row of rows.matchAll(ROW)) {
-      const [, port = '', address = '', remotePort = '', state, send = '', receive = ''] = row
-      const inode = row[7] ?? ''
+      const [, local, port = '', address = '', remotePort = '', state] = row
+      const [send = '', receive = '', inode = ''] = row.slice(6)
       const isOpen = inodes.has(inode)
       // A table starts with its listening sockets, whose queues count connections.
       if (isOpen && state === LISTENING) listeningPorts.add(port)
       else if (isOpen || (inode === ORPHAN && listeningPorts.has(port))) {
+        const connection = `${local}:${port} ${address}:${remotePort}`
+        if (counted.has(connection)) continue
+        counted.add(connection)
         bytes += fromHex(send) + fromHex(receive)
         if (!isOpen || fromHex(send) < sendBytesMin) continue
         const key = `${fromHex(port)} ${addressText(address)} ${fromHex(remotePort)}`

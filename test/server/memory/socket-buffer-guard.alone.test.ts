@@ -2,6 +2,7 @@
 // are then reset; no other client is. Method: real sockets and the kernel's tables of their queues,
 // with a given cgroup, memory use and clock.
 import { once } from 'node:events'
+import { openSync } from 'node:fs'
 import { type AddressInfo, connect, createServer, type Socket } from 'node:net'
 import { beforeEach, describe, expect, onTestFinished, test, vi } from 'vitest'
 import { runAtOnce } from '../../../src/base/scheduling/sliced-work.js'
@@ -12,6 +13,7 @@ import { readSocketQueues } from '../../../src/platform/sockets/socket-queues.js
 import { monotonicMs } from '../../../src/platform/timers.js'
 import { SocketBufferGuard } from '../../../src/server/memory/socket-buffer-guard.js'
 
+vi.mock('node:fs', { spy: true })
 vi.mock('../../../src/platform/process/cgroup-limit.js')
 vi.mock('../../../src/platform/process/memory-use.js')
 vi.mock('../../../src/platform/timers.js', { spy: true })
@@ -86,6 +88,17 @@ describe.runIf(process.platform === 'linux')('socket buffers under cgroup v2', (
     expect([socket.writableCorked, socket.destroyed]).toEqual([0, false])
   })
 
+  test('a row that the kernel repeats counts once', async () => {
+    await backlogged()
+    const { openSync: open } = await vi.importActual<typeof import('node:fs')>('node:fs')
+    const { sendQueues } = runAtOnce(readSocketQueues(MIB))
+    const [sendBytes = 0] = sendQueues.values()
+    const table = [...sendQueues.keys()].join().includes('::') ? 'tcp6' : 'tcp'
+    const openTable = () => open(`/proc/self/net/${table}`, 'r')
+    vi.mocked(openSync).mockImplementationOnce(openTable).mockImplementationOnce(openTable)
+    expect(Math.round(ownBytes() / sendBytes)).toBe(1)
+  })
+
   test.each([
     { percent: 90, stallMs: 10_000 },
     { percent: 99, stallMs: 1000 },
@@ -95,7 +108,8 @@ describe.runIf(process.platform === 'linux')('socket buffers under cgroup v2', (
     start()
     for (const ms of [0, row.stallMs - 1]) skip(ms)
     expect([socket.writableCorked, socket.destroyed]).toEqual([1, false])
-    for (const ms of [1, row.stallMs]) skip(ms)
+    // In real time, a delayed ACK and a window probe each move some bytes, which is progress.
+    for (const ms of [1, row.stallMs, row.stallMs]) skip(ms)
     expect(socket.destroyed).toBe(true)
     // A closed socket would keep its queue.
     expect(ownBytes()).toBeLessThan(MIB)
