@@ -1,8 +1,10 @@
 import { crc32c } from '../../base/bytes/crc32c.js'
 import type { StoreState } from './store-state.js'
 
-/** Keys visited in one step, which blocks the event loop for about 1 ms. */
-const SLOTS_PER_CHUNK = 2000
+/** Rows selected in one step, which blocks the event loop for about 1 ms. */
+const ROWS_PER_STEP = 2000
+/** Keys visited in one step. A key without a row to select costs far less. */
+const SLOTS_PER_STEP = 8 * ROWS_PER_STEP
 const BUCKET_NAME = new Uint8Array([0x6b, 0x65, 0x79])
 
 export interface KeyValueHash {
@@ -35,14 +37,17 @@ export function hashRows(
   const visibleMain = skipsInvisible ? revision : compactRevision
   const slotEnd = compactRevision > 0 ? index.slotEnd : 0
   const select = (from: number): void => {
-    const until = Math.min(slotEnd, from + SLOTS_PER_CHUNK)
-    for (let slot = from; slot < until; slot++) {
+    const until = Math.min(slotEnd, from + SLOTS_PER_STEP)
+    let slot = from
+    for (let rowsLeft = ROWS_PER_STEP; slot < until && rowsLeft > 0; slot++) {
       const link = index.visibleAt(slot, visibleMain)
       const main = index.chains.main(link)
-      if (link !== 0 && main <= compactRevision) hasher.select(main, index.chains.sub(link))
+      if (link === 0 || main > compactRevision) continue
+      hasher.select(main, index.chains.sub(link))
+      rowsLeft--
     }
-    if (until < slotEnd) {
-      rows.defer(() => select(until))
+    if (slot < slotEnd) {
+      rows.defer(() => select(slot))
       return
     }
     const range = { seed: crc32c(BUCKET_NAME), selectedToMain: compactRevision, toMain: revision }

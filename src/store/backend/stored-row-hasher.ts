@@ -79,22 +79,25 @@ export class StoredRowHasher implements RowHasher {
     let hash = seed
     let at = 0
     let position = 0
+    // A step spans runs, because a compaction frees nothing before its hash is done.
     const step = (): void => {
-      const run = this.#runs[at]
-      if (run === undefined) {
-        done(hash)
-        return
-      }
-      const allFrom = run.rows.lowerBound(selectedToMain + 1, 0)
-      const end = Math.min(run.count, run.rows.lowerBound(toMain + 1, 0))
-      for (const until = Math.min(end, position + ROWS_PER_STEP); position < until; position++) {
-        if (position >= allFrom || run.selected?.[position] === 1) {
-          hash = run.extendHash(hash, position)
+      for (let rowsLeft = ROWS_PER_STEP; rowsLeft > 0; ) {
+        const run = this.#runs[at]
+        if (run === undefined) {
+          done(hash)
+          return
         }
-      }
-      if (position >= end) {
-        at++
-        position = 0
+        const allFrom = run.rows.lowerBound(selectedToMain + 1, 0)
+        const end = Math.min(run.count, run.rows.lowerBound(toMain + 1, 0))
+        for (; position < end && rowsLeft > 0; position++, rowsLeft--) {
+          if (position >= allFrom || run.selected?.[position] === 1) {
+            hash = run.extendHash(hash, position)
+          }
+        }
+        if (position >= end) {
+          at++
+          position = 0
+        }
       }
       this.#defer(step)
     }
