@@ -1,3 +1,5 @@
+import { bytesFromLatin1, latin1FromBytes } from './latin1.js'
+
 /**
  * Keys and values are bytes. The console and the file formats hold them as strings with one
  * character per byte, which can be compared, concatenated, used as map keys and passed to `btoa`.
@@ -6,27 +8,19 @@ export type ByteString = string
 
 const encoder = new TextEncoder()
 const strictDecoder = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true })
-/** `String.fromCharCode` takes its arguments on the stack. */
-const CHUNK_BYTES = 8192
+/** ASCII text is its own UTF-8 encoding. */
+const ASCII = /^[^\x80-\uffff]*$/
 
-export function fromBytes(bytes: Uint8Array): ByteString {
-  let text = ''
-  for (let at = 0; at < bytes.length; at += CHUNK_BYTES) {
-    text += String.fromCharCode(...bytes.subarray(at, at + CHUNK_BYTES))
-  }
-  return text
-}
+export const fromBytes: (bytes: Uint8Array) => ByteString = latin1FromBytes
 
-export function toBytes(text: ByteString): Uint8Array<ArrayBuffer> {
-  const bytes = new Uint8Array(text.length)
-  for (let at = 0; at < text.length; at++) bytes[at] = text.charCodeAt(at)
-  return bytes
-}
+export const toBytes = bytesFromLatin1 as (text: ByteString) => Uint8Array<ArrayBuffer>
 
-export const fromText = (text: string): ByteString => fromBytes(encoder.encode(text))
+export const fromText = (text: string): ByteString =>
+  ASCII.test(text) ? text : fromBytes(encoder.encode(text))
 
 /** Decodes the bytes as UTF-8; undefined = invalid UTF-8. */
 export function toText(bytes: ByteString): string | undefined {
+  if (ASCII.test(bytes)) return bytes
   try {
     return strictDecoder.decode(toBytes(bytes))
   } catch {

@@ -32,6 +32,6 @@ function encodingErrorMessage(bytes: Uint8Array<ArrayBuffer>): string {
   const character = new TextDecoder(LEGACY).decode(Uint8Array.of(text.charCodeAt(at) & 0xff))
   return (
     `Line ${line} is not UTF-8. In Windows-1252 it has “${character}” there. ` +
-    'Save the file as UTF-8 (Excel calls it “CSV UTF-8”) and choose it again.'
+    'Save the file as UTF-8 (Excel calls it “CSV UTF-8”) and try again.'
   )
 }

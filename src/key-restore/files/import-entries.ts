@@ -10,13 +10,17 @@ import {
   type ImportFile,
   leaseNotes,
   type ParsedEntry,
+  type ParsedFile,
 } from './import-file.js'
 import { type JsonEncoding, readJsonImport } from './import-json.js'
+import { type LoadYaml, readYamlImport } from './import-yaml.js'
 
-/** Parses a CSV or JSON file of keys. Errors name the offending line or key. */
-export function readImport(text: string, encoding: JsonEncoding): ImportFile {
-  if (text.trim() === '') throw new Error('The file is empty.')
-  const { entries: found, notes } = readAnyFormat(text, encoding)
+/** The first line that is neither blank nor a comment. `#,` starts a CSV header. */
+const FIRST_LINE = /^[ \t]*(?:[^\s#]|#[,;\t]).*/m
+
+/** Like `parseImport`, with each key once, and with a note about keys that had a lease. */
+export function readImport(text: string, encoding: JsonEncoding, loadYaml?: LoadYaml): ImportFile {
+  const { entries: found, notes } = parseImport(text, encoding, loadYaml)
   const entries = new Map<ByteString, ParsedEntry>()
   for (const entry of found) {
     const { key, value, location } = entry
@@ -29,11 +33,21 @@ export function readImport(text: string, encoding: JsonEncoding): ImportFile {
     }
     entries.set(key, entry)
   }
-  return { entries: [...entries.values()], notes }
+  const leased = found.filter(({ hadLease }) => hadLease).length
+  return { entries: [...entries.values()], notes: [...notes, ...leaseNotes(leased)] }
 }
 
-function readAnyFormat(text: string, encoding: JsonEncoding): ImportFile<ParsedEntry> {
+/**
+ * Parses a CSV or JSON file of keys, or with `loadYaml` a YAML file. The content determines the
+ * format. Errors name the offending line or key.
+ */
+export function parseImport(text: string, encoding: JsonEncoding, loadYaml?: LoadYaml): ParsedFile {
+  if (text.trim() === '') throw new Error('The file is empty.')
   if (/^\s*[{[]/.test(text)) return readJsonImport(text, encoding)
+  const [firstLine = ''] = FIRST_LINE.exec(text) ?? []
+  const isCsv = /[,;\t]/.test(firstLine) && !/^\? |:(\s|$)/.test(firstLine)
+  if (loadYaml !== undefined && !isCsv)
+    return { entries: readYamlImport(text, loadYaml), notes: [] }
   try {
     return readCsvImport(text)
   } catch (error) {
@@ -45,7 +59,7 @@ function readAnyFormat(text: string, encoding: JsonEncoding): ImportFile<ParsedE
   }
 }
 
-function readCsvImport(text: string): ImportFile<ParsedEntry> {
+function readCsvImport(text: string): ParsedFile {
   const { columns, rows, isPadded } = readCsv(text, 'key')
   const [keyAt, valueAt, encodingAt, leaseAt] = ['key', 'value', 'encoding', 'lease'].map((name) =>
     columns.indexOf(name),
@@ -58,15 +72,16 @@ function readCsvImport(text: string): ImportFile<ParsedEntry> {
     const cell = unescapeFormula(cells[valueAt] ?? '')
     const encoding = (cells[encodingAt ?? -1] ?? '').trim().toLowerCase()
     const key = keyOfName(unescapeFormula(cells[keyAt ?? -1] ?? ''))
-    if (encoding === 'base64') return { key, value: decodeBase64(cell, location), location }
+    const hadLease = /[1-9a-f]/i.test(cells[leaseAt ?? -1] ?? '')
+    if (encoding === 'base64')
+      return { key, value: decodeBase64(cell, location), location, hadLease }
     if (encoding !== '' && encoding !== 'text') {
       throw new Error(`${location} has the encoding “${encoding}”. Use text or base64.`)
     }
     if (cell.includes('\r\n')) withCrlf++
-    return { key, value: fromText(cell), location }
+    return { key, value: fromText(cell), location, hadLease }
   })
   const indented = entries.filter(({ key, value }) => key[0] === ' ' || value[0] === ' ').length
-  const leased = rows.filter(({ cells }) => /[1-9a-f]/i.test(cells[leaseAt ?? -1] ?? '')).length
   const notes = [
     withCrlf > 0 &&
       `In ${countOf(withCrlf, 'row')}, the value has Windows line breaks (\\r\\n), which are kept.`,
@@ -76,7 +91,6 @@ function readCsvImport(text: string): ImportFile<ParsedEntry> {
     !isPadded &&
       indented > 0 &&
       `In ${countOf(indented, 'row')}, the key or the value starts with a space, which is kept.`,
-    ...leaseNotes(leased),
   ]
   return { entries, notes: notes.filter((note) => typeof note === 'string') }
 }

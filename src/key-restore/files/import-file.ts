@@ -16,12 +16,30 @@ export interface ImportFile<Entry = ImportEntry> {
   readonly notes: readonly string[]
 }
 
-export interface ParsedEntry extends ImportEntry {
-  /** For error messages: a line number or the ordinal of a key. */
-  readonly location: string
+/** For error messages: a line number or the ordinal of a key. It may be computed on demand. */
+export interface Location {
+  toString(): string
 }
 
-export function decodeBase64(text: string, location: string): ByteString {
+export interface ParsedEntry extends ImportEntry {
+  readonly location: Location
+  /** The key had a lease when the file was written. */
+  readonly hadLease?: boolean
+  /** The value is the text of a JSON object or array. */
+  readonly isNested?: boolean
+}
+
+export interface ParsedFile extends ImportFile<ParsedEntry> {
+  /** The file says that its range had more keys, as after `etcdctl get --limit`. */
+  readonly isPartial?: boolean
+}
+
+/** The line that contains the character at `offset`. */
+export const lineAt = (text: string, offset: number): Location => ({
+  toString: () => `Line ${text.slice(0, offset).split('\n').length}`,
+})
+
+export function decodeBase64(text: string, location: Location): ByteString {
   try {
     return fromBase64(text.trim())
   } catch {

@@ -3,6 +3,8 @@ export interface JsonMember {
   /** Undefined in an array. */
   readonly name: string | undefined
   readonly source: string
+  /** The position of `source` in the text. */
+  readonly offset: number
 }
 
 const TOKEN = /"[^"\\]*(?:\\.[^"\\]*)*"|[{}[\],:]/g
@@ -24,7 +26,7 @@ export function jsonMembers(text: string): JsonMember[] {
     if (depth === 1 && (isClosing || token === ',' || token === ':')) {
       const source = text.slice(start, index).trim()
       if (token === ':') name = JSON.parse(source) as string
-      else if (source !== '') members.push({ name, source })
+      else if (source !== '') members.push({ name, source, offset: text.indexOf(source, start) })
       start = index + 1
     }
     if (isClosing) depth--
