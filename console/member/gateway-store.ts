@@ -1,72 +1,81 @@
-/** Connects the restore engine to the member's JSON gateway. */
+/** Connects bulk reads and writes to the member's JSON gateway. */
 
 import { type ByteString, fromBase64, toBase64 } from '../../src/base/bytes/byte-string.js'
 import {
+  bytesOfWrite,
   type ConditionalWrite,
-  type Entry,
   type KeyStore,
   kindOfRejection,
+  type RangeReader,
+  type StoredEntry,
 } from '../../src/key-restore/key-store.js'
 import { type GuardedChange, GuardedWriter } from './guarded-writer.js'
-import { isLost, type RepeatingCalls, UnknownOutcome } from './lost-response.js'
+import { KeyReader } from './key-reader.js'
+import { type Calls, isLost, type RepeatingCalls } from './lost-response.js'
 import { CallFailure } from './member-client.js'
-import type { KeyValue, RangeResponse, TimeToLiveResponse, TxnResponse } from './messages.js'
+import type { KeyValue, RangeResponse, TimeToLiveResponse } from './messages.js'
 
 /** Browsers open six connections per host, and the page needs some of them. */
 const CONCURRENCY = 3
 
+const kindOf: RangeReader['kindOf'] = (error) =>
+  error instanceof CallFailure && !isLost(error) ? kindOfRejection(error.message) : 'unknown'
+
+/** The part of `gatewayStore` that a scan needs. */
+export const gatewayReader = (calls: Calls): RangeReader => ({
+  kindOf,
+  async range({ range, limit, revision, isKeysOnly, isSerializable }, signal) {
+    const request = {
+      key: toBase64(range.key),
+      range_end: toBase64(range.end),
+      limit,
+      ...(isKeysOnly === true && { keys_only: true }),
+      ...(isSerializable === true && { serializable: true }),
+      ...(revision !== undefined && { revision: String(revision) }),
+    }
+    const { header, kvs = [], count } = await calls.call<RangeResponse>('kv/range', request, signal)
+    const remaining = Number(count ?? 0)
+    return { entries: kvs.map(entryOf), remaining, revision: Number(header.revision) }
+  },
+})
+
 /** `written` receives the keys that were written, or may have been. */
 export function gatewayStore(calls: RepeatingCalls, written?: Set<ByteString>): KeyStore {
   return {
+    ...gatewayReader(calls),
     concurrency: CONCURRENCY,
-    async range({ range, limit, revision }, signal) {
-      const request = {
-        key: toBase64(range.key),
-        range_end: toBase64(range.end),
-        limit,
-        ...(revision !== undefined && { revision: String(revision) }),
-      }
-      const {
-        header,
-        kvs = [],
-        count,
-      } = await calls.call<RangeResponse>('kv/range', request, signal)
-      const remaining = Number(count ?? 0)
-      return { entries: kvs.map(entryOf), remaining, revision: Number(header.revision) }
-    },
-    async get(keys) {
-      const success = keys.map((key) => ({ request_range: { key: toBase64(key) } }))
-      const { responses = [] } = await calls.call<TxnResponse>('kv/txn', { success })
-      return responses.map(({ response_range: found }) => found?.kvs?.map(entryOf)[0])
-    },
+    get: async (keys) =>
+      (await new KeyReader({ calls }).getAll(keys)).map((found) => found && entryOf(found)),
     async commit(writes) {
       const note = (): void => {
         for (const { key } of writes) written?.add(key)
       }
       const writer = new GuardedWriter(calls)
       const revision = await writer.commit(writes.map(changeOf)).catch((error: unknown) => {
-        if (error instanceof UnknownOutcome) note()
+        if (kindOf(error) === 'unknown') note()
         throw error
       })
-      if (revision !== undefined) note()
-      return revision !== undefined
+      if (revision === undefined) return undefined
+      note()
+      return Number(revision)
     },
+    bytesOf: bytesOfWrite,
     async isLeaseAlive(lease, signal) {
       const request = { ID: String(lease) }
       const { TTL } = await calls.call<TimeToLiveResponse>('lease/timetolive', request, signal)
       return Number(TTL ?? 0) >= 0
     },
     sleep: (delayMs) => new Promise((resolve) => setTimeout(resolve, delayMs)),
-    kindOf: (error) =>
-      error instanceof CallFailure && !isLost(error) ? kindOfRejection(error.message) : 'unknown',
   }
 }
 
-const entryOf = ({ key, value, lease = '0', mod_revision }: KeyValue): Entry => ({
-  key: fromBase64(key),
-  value: fromBase64(value),
-  lease: BigInt(lease),
-  modRevision: Number(mod_revision),
+export const entryOf = (found: KeyValue): StoredEntry => ({
+  key: fromBase64(found.key),
+  value: fromBase64(found.value),
+  lease: BigInt(found.lease ?? 0),
+  createRevision: Number(found.create_revision),
+  modRevision: Number(found.mod_revision),
+  version: Number(found.version ?? 0),
 })
 
 const changeOf = ({ key, seenRevision, wanted }: ConditionalWrite): GuardedChange => ({

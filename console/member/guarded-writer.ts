@@ -1,5 +1,7 @@
 /** Commits conditional transactions, and finds out what happened if a response was lost. */
 import { type ByteString, fromBase64, toBase64 } from '../../src/base/bytes/byte-string.js'
+import { firstRevisionWhere } from '../../src/key-restore/bisect.js'
+import { readInParts } from '../../src/key-restore/key-store.js'
 import { isCompacted, KeyReader } from './key-reader.js'
 import { isLeaseNotFound } from './lease-liveness.js'
 import {
@@ -46,7 +48,7 @@ export class GuardedWriter {
   }
 
   /**
-   * Applies all changes or none. Returns a revision that has them; undefined = none was applied,
+   * Applies all changes or none. Returns their revision; undefined = none was applied,
    * because another client has changed a key. After `UnknownOutcome`, call it again with the same
    * changes.
    */
@@ -111,7 +113,15 @@ export class GuardedWriter {
     const deletions = changes.filter(({ value }) => value === undefined)
     const now = String(await this.#currentRevision(changes[0]?.key ?? ''))
     if (!(await this.#areApplied(deletions, now))) return undefined
-    return puts.length === 0 ? now : UNTRACEABLE
+    if (puts.length > 0) return UNTRACEABLE
+    // An undo needs the transaction's own revision.
+    const before = Math.max(...deletions.map(({ seenRevision }) => Number(seenRevision)))
+    const areGone = (revision: number): Promise<boolean> =>
+      this.#areApplied(deletions, String(revision)).catch((error: unknown) => {
+        if (!isCompacted(error)) throw error
+        return false
+      })
+    return String(await firstRevisionWhere(areGone, { before, last: Number(now) }))
   }
 
   /** Reads a key at each revision since the first attempt, because it may have been deleted. */
@@ -121,10 +131,12 @@ export class GuardedWriter {
       if (first > this.#startRevision + SEARCHED_REVISIONS_MAX) return UNTRACEABLE
       const length = Math.min(REVISIONS_PER_REQUEST, now + 1 - first)
       const revisions = Array.from({ length }, (_, at) => String(first + at))
-      const success = revisions.map((revision) => ({
-        request_range: { key: toBase64(key), revision, keys_only: true },
-      }))
-      const { responses = [] } = await this.#calls.call<TxnResponse>('kv/txn', { success })
+      const responses = await readInParts(revisions, async (part) => {
+        const success = part.map((revision) => ({
+          request_range: { key: toBase64(key), revision, keys_only: true },
+        }))
+        return (await this.#calls.call<TxnResponse>('kv/txn', { success })).responses ?? []
+      })
       for (const [at, revision] of revisions.entries()) {
         const isCreated = responses[at]?.response_range?.kvs?.[0]?.create_revision === revision
         if (isCreated && (await this.#areApplied(changes, revision))) return revision

@@ -4,6 +4,7 @@ import {
   prefixEnd,
   toBase64,
 } from '../../src/base/bytes/byte-string.js'
+import { readInParts } from '../../src/key-restore/key-store.js'
 import { type Entry, entriesOf, type Level, type LevelPage } from '../data/keys/key-level.js'
 import type { Calls } from './lost-response.js'
 import { CallFailure } from './member-client.js'
@@ -65,10 +66,12 @@ export class KeyReader {
     const { calls, signal } = this.#options
     for (let at = 0; at < prefixes.length; at += COUNTS_PER_REQUEST) {
       const part = prefixes.slice(at, at + COUNTS_PER_REQUEST)
-      const success = part.map((prefix) => ({
-        request_range: { ...this.#rangeOf(prefix), count_only: true },
-      }))
-      const { responses = [] } = await calls.call<TxnResponse>('kv/txn', { success }, signal)
+      const responses = await readInParts(part, async (some) => {
+        const success = some.map((prefix) => ({
+          request_range: { ...this.#rangeOf(prefix), count_only: true },
+        }))
+        return (await calls.call<TxnResponse>('kv/txn', { success }, signal)).responses ?? []
+      })
       part.forEach((prefix, index) => {
         counts.set(prefix, Number(responses[index]?.response_range?.count ?? 0))
       })
@@ -88,14 +91,16 @@ export class KeyReader {
     return (await this.#range({ key: toBase64(key), ...at })).kvs?.[0]
   }
 
-  /** Several keys with their values, in one request; undefined = the key does not exist. */
-  async getAll(keys: readonly ByteString[]): Promise<(KeyValue | undefined)[]> {
+  /** Several keys with their values; undefined = the key does not exist. */
+  async getAll(keys: readonly ByteString[]): Promise<readonly (KeyValue | undefined)[]> {
     const { calls, signal, revision, isSerializable: serializable = false } = this.#options
-    const success = keys.map((key) => ({
-      request_range: { key: toBase64(key), serializable, revision },
-    }))
-    const { responses = [] } = await calls.call<TxnResponse>('kv/txn', { success }, signal)
-    return responses.map(({ response_range }) => response_range?.kvs?.[0])
+    return readInParts(keys, async (part) => {
+      const success = part.map((key) => ({
+        request_range: { key: toBase64(key), serializable, revision },
+      }))
+      const { responses = [] } = await calls.call<TxnResponse>('kv/txn', { success }, signal)
+      return responses.map(({ response_range }) => response_range?.kvs?.[0])
+    })
   }
 
   #rangeOf(prefix: ByteString): Readonly<Record<string, unknown>> {

@@ -1,5 +1,13 @@
 /** Decides what a restore does with each key. The preview and the writes both come from here. */
-import type { ConditionalWrite, Entry, KeyRange, KeyStore, Page } from './key-store.js'
+import {
+  type ConditionalWrite,
+  type Entry,
+  isAsWanted,
+  type KeyRange,
+  type KeyStore,
+  NO_LEASE,
+  type Page,
+} from './key-store.js'
 import { isLockKey } from './lock-key.js'
 import type { Pair } from './pairs.js'
 import type { Outcome } from './report.js'
@@ -15,6 +23,8 @@ export interface RestoreRequest {
   readonly revertsChanged: boolean
   /** Whether keys that the source does not have are deleted. */
   readonly deletesNewer: boolean
+  /** Only for an undo: the keys that other revisions have written, which are kept. */
+  readonly touchedKeys?: ReadonlySet<string>
 }
 
 /** A request with a fixed starting point, so that it leads to the same writes every time. */
@@ -31,7 +41,7 @@ export async function planRestore(
   signal?: AbortSignal,
 ): Promise<RestorePlan> {
   const range = { key: request.range.key || '\0', end: request.range.end }
-  const { revision } = await store.range({ range, limit: 1, revision: undefined }, signal)
+  const { revision } = await store.range({ range, limit: 1 }, signal)
   return { ...request, store, baseRevision: revision }
 }
 
@@ -43,28 +53,27 @@ export async function* basePages(
   { store, range, baseRevision }: RestorePlan,
   signal: AbortSignal | undefined,
 ): AsyncGenerator<Page, void, void> {
-  let { key } = range
-  try {
-    for await (const page of scan(store, range, baseRevision, signal)) {
-      yield page
-      const last = page.entries.at(-1)
-      if (last !== undefined) key = `${last.key}\0`
+  let { key, end } = range
+  for (let revision: number | undefined = baseRevision; ; revision = undefined) {
+    try {
+      for await (const page of scan(store, { key, end }, { revision, signal })) {
+        yield page
+        const last = page.entries.at(-1)
+        if (last !== undefined) key = `${last.key}\0`
+      }
+      return
+    } catch (error) {
+      if (store.kindOf(error) !== 'compacted') throw error
     }
-  } catch (error) {
-    if (store.kindOf(error) !== 'compacted') throw error
-    yield* scan(store, { key, end: range.end }, undefined, signal)
   }
 }
-
-/** Whether a key has the wanted value and lease, or is missing as wanted. */
-export const isAsWanted = (entry: Entry | undefined, wanted: ConditionalWrite['wanted']): boolean =>
-  entry?.value === wanted?.value && entry?.lease === wanted?.lease
 
 /** The write that a key needs, or the reason for none; undefined = the key is out of scope. */
 export function decide(plan: RestorePlan, pair: Pair): ConditionalWrite | Outcome | undefined {
   const { key, old, current } = pair
   if (plan.includes !== undefined && !isEither(pair, plan.includes)) return undefined
   if (isAsWanted(current, old)) return 'unchanged'
+  if (plan.touchedKeys?.has(key) === true) return 'keptChanged'
   if (current !== undefined) {
     if (old === undefined && !plan.deletesNewer) return 'keptNewer'
     if (old !== undefined && !plan.revertsChanged) return 'keptChanged'
@@ -72,6 +81,8 @@ export function decide(plan: RestorePlan, pair: Pair): ConditionalWrite | Outcom
   // Deleting or reverting such a key would be as harmful as recreating it: its owner would continue
   // while the next waiter takes over.
   if (isEither(pair, isLockKey)) return 'lock'
+  // Any key with a lease may be a lock or a registration, which its owner relies on.
+  if (current !== undefined && current.lease !== NO_LEASE) return 'leased'
   const seenRevision = current?.modRevision ?? 0
   return seenRevision > plan.baseRevision ? 'conflict' : { key, seenRevision, wanted: old }
 }

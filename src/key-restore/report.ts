@@ -9,7 +9,7 @@ export const OUTCOMES = [
   'deleted',
   /** The key already has its old value and lease. */
   'unchanged',
-  /** The key has another value or lease, and the restore does not revert keys. */
+  /** The key has changed, and the restore does not revert keys, or not this change. */
   'keptChanged',
   /** The key did not exist in the source, and the restore does not delete keys. */
   'keptNewer',
@@ -17,6 +17,8 @@ export const OUTCOMES = [
   'leaseExpired',
   /** Skipped: a client may act on a lock or an election only through its own key. */
   'lock',
+  /** Skipped: the key currently has a lease, so it belongs to a running client. */
+  'leased',
   /** Failed: another client changed the key after the restore was planned. */
   'conflict',
   /** Failed: the user may not write this key, or another key of its lease. */
@@ -31,7 +33,7 @@ export const SAMPLE_KEYS_MAX = 5
 
 export interface OutcomeCount {
   readonly count: number
-  /** The smallest keys, in ascending order. */
+  /** The smallest keys, or all keys of a listed outcome, in ascending order. */
   readonly samples: readonly string[]
 }
 
@@ -40,16 +42,20 @@ export interface RestoreReport {
   /** The progress: `examined` of the `total` keys that the source has in the range. */
   readonly examined: number
   readonly total: number
-  /** The number of keys whose transaction got no response. They have no outcome. */
+  /** The number of keys that may or may not have been written. They have no outcome. */
   readonly inDoubt: number
+  /** The revisions that this run certainly wrote, in no particular order. */
+  readonly revisions: readonly number[]
 }
 
 const sumOf = ({ outcomes }: RestoreReport, ...names: readonly Outcome[]): number =>
   names.reduce((sum, name) => sum + outcomes[name].count, 0)
 
+/** The outcomes of keys that are written or deleted. */
+export const WRITTEN: readonly Outcome[] = ['recreated', 'reverted', 'deleted']
+
 /** The number of keys that were written or deleted, or that would be. */
-export const writtenCount = (report: RestoreReport): number =>
-  sumOf(report, 'recreated', 'reverted', 'deleted')
+export const writtenCount = (report: RestoreReport): number => sumOf(report, ...WRITTEN)
 
 /** The number of keys that should have been written and were not. 0 = the restore is complete. */
 export const failedCount = (report: RestoreReport): number =>
@@ -57,7 +63,7 @@ export const failedCount = (report: RestoreReport): number =>
 
 const NONE: OutcomeCount = { count: 0, samples: [] }
 
-/** Builds a report, in constant memory. */
+/** Builds a report. It keeps only samples of the keys, except for the listed outcomes. */
 export class Tally {
   readonly #outcomes = Object.fromEntries(OUTCOMES.map((name) => [name, NONE])) as Record<
     Outcome,
@@ -65,9 +71,15 @@ export class Tally {
   >
   #examined = 0
   #total = 0
-  #inDoubt = 0
+  readonly #revisions: number[] = []
+  readonly #lists: ReadonlyMap<Outcome, string[]>
+
+  constructor(listed: readonly Outcome[] = []) {
+    this.#lists = new Map(listed.map((outcome) => [outcome, []]))
+  }
 
   add(outcome: Outcome, key: string): void {
+    this.#lists.get(outcome)?.push(key)
     let { count, samples } = this.#outcomes[outcome]
     // Transactions complete in any order.
     const largest = samples[SAMPLE_KEYS_MAX - 1]
@@ -76,8 +88,8 @@ export class Tally {
     this.#outcomes[outcome] = { count: count + 1, samples }
   }
 
-  addInDoubt(count: number): void {
-    this.#inDoubt += count
+  addRevision(revision: number): void {
+    this.#revisions.push(revision)
   }
 
   setProgress(examined: number, total: number): void {
@@ -85,12 +97,16 @@ export class Tally {
     this.#total = total
   }
 
-  report(): RestoreReport {
-    return {
-      outcomes: { ...this.#outcomes },
-      examined: this.#examined,
-      total: this.#total,
-      inDoubt: this.#inDoubt,
-    }
+  /** The report so far, with samples only. */
+  progress(): RestoreReport {
+    const progress = { examined: this.#examined, total: this.#total }
+    return { outcomes: { ...this.#outcomes }, ...progress, inDoubt: 0, revisions: this.#revisions }
+  }
+
+  report(inDoubt = 0): RestoreReport {
+    const outcomes = { ...this.#outcomes }
+    for (const [outcome, keys] of this.#lists)
+      outcomes[outcome] = { count: keys.length, samples: keys.sort() }
+    return { ...this.progress(), outcomes, inDoubt }
   }
 }

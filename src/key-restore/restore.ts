@@ -3,16 +3,18 @@
  * grow with the range: the keys are compared and written page by page.
  */
 import { failureText } from '../base/failure-text.js'
-import { BatchWriter } from './batch-writer.js'
 import type { ConditionalWrite } from './key-store.js'
 import { LeaseCache } from './lease-cache.js'
 import { pairsOf } from './pairs.js'
 import { basePages, decide, outcomeOf, type RestorePlan } from './plan.js'
-import { type RestoreReport, Tally } from './report.js'
+import { type Outcome, type RestoreReport, Tally } from './report.js'
+import { restoreWriter } from './restore-writer.js'
 
 export interface RestoreOptions {
   /** Stops the restore after the transactions in flight. */
   readonly signal?: AbortSignal
+  /** The outcomes for which the report has all keys instead of samples. */
+  readonly listed?: readonly Outcome[]
   /** Called after each page of keys. */
   readonly onProgress?: (report: RestoreReport) => void
 }
@@ -34,7 +36,7 @@ export async function previewRestore(
   plan: RestorePlan,
   options: RestoreOptions = {},
 ): Promise<RestoreReport> {
-  const tally = new Tally()
+  const tally = new Tally(options.listed)
   for await (const writes of plannedWrites(plan, new LeaseCache(plan.store), tally, options))
     for (const write of writes) tally.add(outcomeOf(write), write.key)
   return tally.report()
@@ -48,15 +50,13 @@ export async function runRestore(
   plan: RestorePlan,
   options: RestoreOptions = {},
 ): Promise<RestoreReport> {
-  const tally = new Tally()
+  const tally = new Tally(options.listed)
   const leases = new LeaseCache(plan.store)
-  const writer = new BatchWriter(plan, leases, tally, options.signal)
+  const writer = restoreWriter(plan, leases, tally, options.signal)
   try {
-    for await (const writes of plannedWrites(plan, leases, tally, options)) await writer.add(writes)
-    await writer.finish()
+    await writer.write(plannedWrites(plan, leases, tally, options))
   } catch (error) {
-    await writer.settle()
-    throw new RestoreInterrupted(tally.report(), error)
+    throw new RestoreInterrupted(tally.report(writer.inDoubt.length), error)
   }
   return tally.report()
 }
@@ -80,6 +80,6 @@ async function* plannedWrites(
     await leases.lookUp(writes, signal)
     yield leases.withoutExpired(writes, tally)
     tally.setProgress(examined, total)
-    onProgress?.(tally.report())
+    onProgress?.(tally.progress())
   }
 }

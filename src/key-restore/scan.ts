@@ -1,5 +1,5 @@
 /** Reads a range in pages of a bounded size. */
-import type { Entry, KeyRange, KeyStore, Page } from './key-store.js'
+import type { Entry, KeyRange, Page, RangeReader, ReadOptions, StoredPage } from './key-store.js'
 
 /** The limit of the first request. Later limits aim at responses of `PAGE_BYTES`. */
 const FIRST_PAGE_KEYS = 32
@@ -13,30 +13,39 @@ export type RestoreSource = (range: KeyRange, signal?: AbortSignal) => AsyncIter
 
 /** The cluster's own keys at a revision of at least 1, which must not have been compacted. */
 export const historyAt =
-  (store: KeyStore, revision: number): RestoreSource =>
+  (store: RangeReader, revision: number): RestoreSource =>
   (range, signal) =>
-    scan(store, range, revision, signal)
+    scan(store, range, { revision, signal })
 
-/** Yields the pages of a range. Without a revision, each page is current when it is read. */
+export interface ScanOptions extends ReadOptions {
+  readonly signal?: AbortSignal | undefined
+}
+
+/**
+ * Yields the pages of a range, at least one. All are from one revision, which is their `revision`:
+ * the given one, or else the one that is current when the scan starts.
+ */
 export async function* scan(
-  store: KeyStore,
+  store: RangeReader,
   { key, end }: KeyRange,
-  revision: number | undefined,
-  signal: AbortSignal | undefined,
-): AsyncGenerator<Page, void, void> {
+  { signal, revision: given, isKeysOnly, isSerializable }: ScanOptions = {},
+): AsyncGenerator<StoredPage, void, void> {
+  let revision = given
   // etcd rejects an empty key.
   let from = key === '' ? '\0' : key
   let limit = FIRST_PAGE_KEYS
   for (;;) {
-    let page: Page
+    const query = { range: { key: from, end }, limit, revision, isKeysOnly, isSerializable }
+    let page: StoredPage
     try {
-      page = await store.range({ range: { key: from, end }, limit, revision }, signal)
+      page = await store.range(query, signal)
     } catch (error) {
       if (limit === 1 || store.kindOf(error) !== 'too-large') throw error
       limit = Math.ceil(limit / GROWTH ** 2)
       continue
     }
-    yield page
+    revision ??= page.revision
+    yield { ...page, revision }
     const last = page.entries.at(-1)
     if (last === undefined || page.remaining <= page.entries.length) return
     from = `${last.key}\0`

@@ -1,4 +1,4 @@
-/** Keeps the bulk writes of `restore` and `make-mirror` within a rate limit. */
+/** Keeps bulk writes within a rate limit. */
 import { failureText } from '../base/failure-text.js'
 
 const FIRST_DELAY_MS = 50

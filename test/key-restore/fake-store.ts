@@ -1,18 +1,21 @@
 import {
+  bytesOfWrite,
   type ConditionalWrite,
-  type Entry,
+  type StoredEntry as Entry,
   type FailureKind,
   isInRange,
   type KeyStore,
   kindOfRejection,
   type RangeQuery,
 } from '../../src/key-restore/key-store.js'
+import type { RevisionSpan } from '../../src/key-restore/undo.js'
 
 export const NO_RESPONSE = 'no response'
 
 /** A cluster in memory, with all revisions, leases and etcd's limits. */
 export class FakeStore implements KeyStore {
   readonly concurrency = 3
+  readonly bytesOf = bytesOfWrite
   readonly sleep = async (): Promise<void> => undefined
   /** The versions of each key, oldest first; undefined = deleted. */
   readonly #history = new Map<string, (readonly [number, Entry | undefined])[]>()
@@ -40,6 +43,14 @@ export class FakeStore implements KeyStore {
     return this.#history.get(key)?.findLast(([written]) => written <= revision)?.[1]
   }
 
+  /** The puts and deletions of a span of revisions, as a watch has them. */
+  async *events({ first, last }: RevisionSpan) {
+    yield [...this.#history]
+      .flatMap(([key, versions]) => versions.map(([revision]) => ({ key, revision })))
+      .filter(({ revision }) => revision >= first && revision <= last)
+      .sort((left, right) => left.revision - right.revision)
+  }
+
   async range({ range, limit, revision = this.revision }: RangeQuery) {
     if (revision < this.compactedRevision) throw new Error('required revision has been compacted')
     const found = this.#entries(revision).filter(({ key }) => isInRange(key, range))
@@ -52,11 +63,10 @@ export class FakeStore implements KeyStore {
   }
 
   async get(keys: readonly string[]) {
-    if (keys.length > this.operationsMax) throw new Error('too many operations in txn request')
     return keys.map((key) => this.entry(key))
   }
 
-  async commit(writes: readonly ConditionalWrite[]): Promise<boolean> {
+  async commit(writes: readonly ConditionalWrite[]): Promise<number | undefined> {
     this.beforeCommit()
     if (writes.length > this.operationsMax) throw new Error('too many operations in txn request')
     this.#checkSize(
@@ -68,12 +78,13 @@ export class FakeStore implements KeyStore {
     if (
       writes.some(({ key, seenRevision }) => (this.entry(key)?.modRevision ?? 0) !== seenRevision)
     )
-      return false
+      return undefined
     if (leases.some((lease) => this.expiredLeases.has(lease)))
       throw new Error('requested lease not found')
     this.#apply(writes)
+    const { revision } = this
     this.afterCommit()
-    return true
+    return revision
   }
 
   async isLeaseAlive(lease: bigint): Promise<boolean> {
@@ -97,7 +108,9 @@ export class FakeStore implements KeyStore {
   #apply(writes: readonly ConditionalWrite[]): void {
     const modRevision = ++this.revision
     for (const { key, wanted } of writes) {
-      const entry = wanted && { key, value: wanted.value, lease: wanted.lease, modRevision }
+      const { createRevision = modRevision, version = 0 } = this.entry(key) ?? {}
+      const numbers = { createRevision, modRevision, version: version + 1 }
+      const entry = wanted && { key, value: wanted.value, lease: wanted.lease, ...numbers }
       this.#history.set(key, [...(this.#history.get(key) ?? []), [modRevision, entry]])
     }
   }

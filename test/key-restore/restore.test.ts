@@ -11,6 +11,7 @@ import {
   runRestore,
 } from '../../src/key-restore/restore.js'
 import { historyAt } from '../../src/key-restore/scan.js'
+import { planUndo, spansOf } from '../../src/key-restore/undo.js'
 import { FakeStore, NO_RESPONSE } from './fake-store.js'
 
 const EXACT = { revertsChanged: true, deletesNewer: true }
@@ -49,7 +50,7 @@ test('by default only missing keys are written, and an exact restore reverts the
   expect(countsOf(preview)).toEqual({ recreated: 298, unchanged: 1, keptChanged: 1, keptNewer: 1 })
   expect(preview.outcomes.recreated.samples.join()).toBe('a/1000,a/1003,a/1004,a/1005,a/1006')
   expect(preview).toMatchObject({ examined: 300, total: 300 })
-  expect(await runRestore(missing)).toEqual(preview)
+  expect(await runRestore(missing)).toEqual({ ...preview, revisions: [606, 607, 608] })
   expect(store.all()).toEqual({ ...before, ...later })
   const report = await runRestore(await plan(EXACT))
   expect(countsOf(report)).toEqual({ reverted: 1, deleted: 1, unchanged: 299 })
@@ -139,7 +140,7 @@ test('a cancelled restore reports exactly the keys that it wrote', async () => {
 })
 
 test('a compaction stops a restore from the history, but not one from another source', async () => {
-  const { store, before, plan } = afterDeletion(1000)
+  const { store, before, plan } = afterDeletion(3000)
   store.afterCommit = () => {
     store.compactedRevision = store.revision
   }
@@ -150,7 +151,7 @@ test('a compaction stops a restore from the history, but not one from another so
   for (const [key, value] of Object.entries(before)) backup.set(key, value)
   const fromBackup = await plan({ ...EXACT, source: historyAt(backup, backup.revision) })
   store.beforeCommit = () => store.set('a/1999', 'theirs')
-  expect(countsOf(await runRestore(fromBackup))).toEqual({ reverted: 999, conflict: 1 })
+  expect(countsOf(await runRestore(fromBackup))).toEqual({ reverted: 2999, conflict: 1 })
   expect(store.all()).toEqual({ ...before, 'a/1999': 'theirs' })
 })
 
@@ -193,4 +194,63 @@ test('a throttled restore can be cancelled', async () => {
   }
   const { report } = await interruption(runRestore(await plan(), { signal: cancel.signal }))
   expect([countsOf(report), report.inDoubt]).toEqual([{}, 0])
+})
+
+test('a key that currently has a lease is neither reverted nor deleted', async () => {
+  const { store, plan } = afterDeletion(1)
+  for (const key of ['a/1000', 'a/lock']) store.set(key, 'held', 7n)
+  expect(countsOf(await runRestore(await plan(EXACT)))).toEqual({ leased: 2 })
+  expect(store.all()).toEqual({ 'a/1000': 'held', 'a/lock': 'held' })
+})
+
+test('a transaction that fails for space may have been applied', async () => {
+  const { store, plan } = afterDeletion(3)
+  store.afterCommit = () => {
+    throw new Error('etcdserver: mvcc: database space exceeded')
+  }
+  expect((await interruption(runRestore(await plan()))).report.inDoubt).toBe(3)
+})
+
+test('a report has all keys of the listed outcomes', async () => {
+  const { before, plan } = afterDeletion(20)
+  const { outcomes } = await previewRestore(await plan(), { listed: ['recreated'] })
+  expect(outcomes.recreated.samples).toEqual(Object.keys(before))
+})
+
+const undoOf = (store: FakeStore, revisions: readonly number[]) =>
+  planUndo(store, {
+    range: { key: '\0', end: '\0' },
+    revisions: spansOf(revisions),
+    events: (span) => store.events(span),
+  })
+
+test('an undo reverts the keys of its revisions, unless another revision touched them', async () => {
+  const store = new FakeStore()
+  for (const key of ['between', 'deleted', 'finished', 'job', 'later', 'twice'])
+    store.set(key, 'old')
+  const revisions: number[] = []
+  const mistake = (key: string, value: string | undefined): void => {
+    store.set(key, value)
+    revisions.push(store.revision)
+  }
+  mistake('twice', 'bad')
+  store.set('between', 'theirs')
+  store.set('finished', undefined)
+  for (const key of ['between', 'created', 'later', 'twice']) mistake(key, 'worse')
+  for (const key of ['deleted', 'job']) mistake(key, undefined)
+  store.set('later', 'worse')
+  store.set('job', 'queued again')
+  store.set('job', undefined)
+  store.set('new', 'theirs')
+  const plan = (await undoOf(store, revisions)) ?? expect.unreachable()
+  const report = await runRestore(plan)
+  expect(countsOf(report)).toEqual({ recreated: 1, reverted: 1, deleted: 1, keptChanged: 3 })
+  const kept = { between: 'worse', later: 'worse', new: 'theirs' }
+  expect(store.all()).toEqual({ ...kept, deleted: 'old', twice: 'old' })
+
+  const again = (await undoOf(store, revisions)) ?? expect.unreachable()
+  expect(countsOf(await runRestore(again))).toEqual({ unchanged: 2, keptChanged: 3 })
+  await runRestore((await undoOf(store, report.revisions)) ?? expect.unreachable())
+  expect(store.all()).toEqual({ ...kept, created: 'worse', twice: 'worse' })
+  expect(await undoOf(store, [1])).toBeUndefined()
 })

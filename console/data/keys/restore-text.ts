@@ -8,6 +8,7 @@ import type { Outcome, OutcomeCount, RestoreReport } from '../../../src/key-rest
 const REASONS: readonly (readonly [Outcome, string, string])[] = [
   ['leaseExpired', 'its lease has expired', 'their leases have expired'],
   ['lock', 'it belongs to a lock or an election', 'they belong to locks or elections'],
+  ['leased', 'it currently has a lease', 'they currently have leases'],
   ['conflict', 'another client has changed it', 'another client has changed them'],
   ['denied', 'you may not write it or its lease', 'you may not write them or their leases'],
   ['tooLarge', 'it exceeds the request size limit', 'they exceed the request size limit'],

@@ -1,9 +1,9 @@
-import { fromBase64, toText } from '../../../src/base/bytes/byte-string.js'
+import { toBase64, toText } from '../../../src/base/bytes/byte-string.js'
 import { nameOfKey } from '../../../src/base/format/key-name.js'
 import { csvLine } from '../../../src/key-restore/files/csv.js'
+import { NO_LEASE, type StoredEntry } from '../../../src/key-restore/key-store.js'
 import { idName } from '../../data/hex-ids.js'
 import type { ListScope } from '../../data/keys/key-scope.js'
-import type { KeyValue } from '../messages.js'
 import { type ScopeScanOptions, scanScope } from './key-selection.js'
 
 /** This many chunks are merged into one Blob, because browsers keep large Blobs on disk. */
@@ -27,7 +27,7 @@ export async function exportKeys(scope: ListScope, options: KeyExportOptions): P
   let parts: (string | Blob)[] = [isCsv ? csvLine('key', 'value', ...columns) : '{"kvs":[']
   let count = 0
   let total: number | undefined
-  for await (const { keys, remaining } of scanScope(scope, options)) {
+  for await (const { entries: keys, remaining } of scanScope(scope, options)) {
     total ??= remaining
     const separator = isCsv || count === 0 || keys.length === 0 ? '' : ','
     parts.push(separator + keys.map(isCsv ? lineOf : jsonOf).join(isCsv ? '' : ','))
@@ -40,21 +40,20 @@ export async function exportKeys(scope: ListScope, options: KeyExportOptions): P
 }
 
 /** etcdctl writes 64-bit integers as JSON numbers, which JSON.stringify cannot do. */
-function jsonOf({ key, value, ...numbers }: KeyValue): string {
-  const fields = Object.entries(numbers).map(([name, number]) => `,"${name}":${number}`)
-  return `\n{"key":"${key}"${fields.join('')},"value":"${value ?? ''}"}`
+function jsonOf({ key, value, lease, createRevision, modRevision, version }: StoredEntry): string {
+  const revisions = `"create_revision":${createRevision},"mod_revision":${modRevision}`
+  const rest = `"version":${version}${lease === NO_LEASE ? '' : `,"lease":${lease}`}`
+  return `\n{"key":"${toBase64(key)}",${revisions},${rest},"value":"${toBase64(value)}"}`
 }
 
-function lineOf({ key, value = '', lease, ...numbers }: KeyValue): string {
-  const text = toText(fromBase64(value))
+function lineOf({ key, value, lease, createRevision, modRevision, version }: StoredEntry): string {
+  const text = toText(value)
   const isText = text !== undefined && !FRAGILE.test(text)
   return csvLine(
-    nameOfKey(fromBase64(key)),
-    isText ? text : value,
+    nameOfKey(key),
+    isText ? text : toBase64(value),
     isText ? 'text' : 'base64',
-    numbers.create_revision,
-    numbers.mod_revision,
-    numbers.version ?? '0',
-    lease === undefined ? '' : idName(lease),
+    ...[createRevision, modRevision, version].map(String),
+    lease === NO_LEASE ? '' : idName(String(lease)),
   )
 }

@@ -6,7 +6,7 @@ import { type GuardedChange, operationOf } from '../guarded-writer.js'
 import { KeyReader } from '../key-reader.js'
 import type { Calls } from '../lost-response.js'
 import { CallFailure } from '../member-client.js'
-import { BATCH_BYTES_MAX, type BulkOptions, bytesOf, GuardedChanges } from './guarded-changes.js'
+import { type BulkOptions, bytesOf, writeSteps } from './write-steps.js'
 
 /**
  * etcd's default limit is 128 operations per transaction, and the response holds all the values.
@@ -14,6 +14,8 @@ import { BATCH_BYTES_MAX, type BulkOptions, bytesOf, GuardedChanges } from './gu
 const KEYS_PER_REQUEST = 50
 /** Maximum number of changes in the preview. */
 const SHOWN_MAX = 100
+/** The preview assumes that a change of this size fits into a request. */
+const SMALL_BYTES_MAX = 4096
 
 /** A key to be written, with its current and its new value. */
 export interface ShownChange {
@@ -73,24 +75,31 @@ export async function planImport(
 /**
  * Tells whether the member, and any proxy before it, accept a change of this size. They do not
  * publish their limits, so a new largest size is tried with zeros, under a condition that is false.
+ * Twice that size is tried first, which covers the next sizes too.
  */
 function sizeCheck({ calls, signal }: PlanOptions): (change: GuardedChange) => Promise<boolean> {
-  let [acceptedBytes, rejectedBytes] = [BATCH_BYTES_MAX, Number.POSITIVE_INFINITY]
+  let [acceptedBytes, rejectedBytes] = [SMALL_BYTES_MAX, Number.POSITIVE_INFINITY]
   return async (change) => {
     const bytes = bytesOf(change)
-    if (bytes <= acceptedBytes || bytes >= rejectedBytes) return bytes <= acceptedBytes
-    const compare = [
-      { target: 'MOD', result: 'LESS', mod_revision: '-1', key: toBase64(change.key) },
-    ]
-    const success = [operationOf({ ...change, value: '\0'.repeat(change.value?.length ?? 0) })]
-    try {
-      await calls.call('kv/txn', { compare, success }, signal)
-      acceptedBytes = bytes
-    } catch (error) {
-      if (!(error instanceof CallFailure)) throw error
-      // The import itself reports any other rejection, such as a missing permission.
-      if (!isTooLarge(error)) return true
-      rejectedBytes = bytes
+    while (bytes > acceptedBytes && bytes < rejectedBytes) {
+      const tried = 2 * bytes < rejectedBytes ? 2 * bytes : bytes
+      const compare = [
+        { target: 'MOD', result: 'LESS', mod_revision: '-1', key: toBase64(change.key) },
+      ]
+      const value = '\0'.repeat(tried - 2 * change.key.length)
+      try {
+        await calls.call(
+          'kv/txn',
+          { compare, success: [operationOf({ ...change, value })] },
+          signal,
+        )
+        acceptedBytes = tried
+      } catch (error) {
+        if (!(error instanceof CallFailure)) throw error
+        // The import itself reports any other rejection, such as a missing permission.
+        if (!isTooLarge(error)) return true
+        rejectedBytes = tried
+      }
     }
     return bytes <= acceptedBytes
   }
@@ -107,11 +116,7 @@ export async function runImport(
   { changes }: Pick<ImportPlan, 'changes'>,
   options: BulkOptions,
 ): Promise<void> {
-  const writer = new GuardedChanges(options)
-  try {
-    for (const change of changes) await writer.add(change)
-    await writer.flush()
-  } catch (error) {
-    throw writer.failure(error, `of ${countOf(changes.length, 'key')} were written`)
-  }
+  const describe = (): string => `of ${countOf(changes.length, 'key')} were written`
+  const { failure } = await writeSteps([changes], { ...options, describe })
+  if (failure !== undefined) throw failure
 }

@@ -2,13 +2,15 @@
 import { type ByteString, fromBase64 } from '../../../src/base/bytes/byte-string.js'
 import { countOf } from '../../../src/base/format/count-text.js'
 import { keyListText, LISTED_KEYS_MAX, nameOfKey } from '../../../src/base/format/key-name.js'
+import type { StoredEntry } from '../../../src/key-restore/key-store.js'
 import { KeyReader } from '../key-reader.js'
-import type { KeyValue } from '../messages.js'
-import { type BulkOptions, GuardedChanges } from './guarded-changes.js'
 import { type Selection, scanScope, wasCounted } from './key-selection.js'
+import { type BulkOptions, type Step as WriteStep, writeSteps } from './write-steps.js'
 
 /** etcd's default limit is 128 operations per transaction, and the response holds the values. */
 const CHECKS_PER_REQUEST = 50
+/** A move takes two of those operations. */
+const MOVES_PER_REQUEST = 64
 
 export interface CopyRequest {
   /** Replaces the prefix of the selection. */
@@ -29,7 +31,7 @@ export interface CopyReport {
 }
 
 interface Step {
-  readonly source: KeyValue
+  readonly source: StoredEntry
   readonly target: ByteString
   readonly outcome: keyof CopyReport | 'conflict'
 }
@@ -45,24 +47,23 @@ export async function copySelection(
   options: CopyOptions,
 ): Promise<CopyReport> {
   const { report, revision } = await check(selection, options)
-  const changes = new GuardedChanges(options)
-  try {
-    const hasCopies = !options.isMove && report.atTarget > 0
-    const reading = { revision, isKeysOnly: false, readsTargets: hasCopies }
+  const { isMove } = options
+  const reading = { revision, isKeysOnly: false, readsTargets: !isMove && report.atTarget > 0 }
+  async function* writes(): AsyncGenerator<readonly WriteStep[], void, void> {
     for await (const { source, target, outcome } of stepsOf(selection, options, reading)) {
       if (outcome !== 'written') continue
-      const copy = { key: target, value: fromBase64(source.value), seenRevision: '0' }
-      const deletion = { key: fromBase64(source.key), seenRevision: source.mod_revision }
-      if (options.isMove) await changes.add(deletion, { ...copy, lease: source.lease })
-      else await changes.add(copy)
+      const copy = { key: target, value: source.value, seenRevision: '0' }
+      const deletion = { key: source.key, seenRevision: String(source.modRevision) }
+      yield [isMove ? { ...copy, lease: String(source.lease), source: deletion } : copy]
     }
-    await changes.flush()
-  } catch (error) {
-    // Keys are written in order, so the last one identifies all that was done.
-    const last = changes.lastDone === undefined ? '' : `, up to ${nameOfKey(changes.lastDone.key)}`
-    const total = countOf(report.written, 'key')
-    throw changes.failure(error, `of ${total} were ${verbOf(options)}${last}`)
   }
+  // Keys are written in order, so the last one identifies all that was done.
+  const describe = (last: ByteString | undefined): string =>
+    `of ${countOf(report.written, 'key')} were ${verbOf(options)}` +
+    (last === undefined ? '' : `, up to ${nameOfKey(last)}`)
+  const countMax = isMove ? MOVES_PER_REQUEST : undefined
+  const { failure } = await writeSteps(writes(), { ...options, countMax, describe })
+  if (failure !== undefined) throw failure
   return report
 }
 
@@ -97,7 +98,7 @@ async function* stepsOf(
 ): AsyncGenerator<Step, void, void> {
   const { calls, signal, isMove } = options
   const reader = new KeyReader({ calls, signal, revision: reading.revision })
-  for await (const { keys } of scanScope(selection.scope, { calls, signal, ...reading })) {
+  for await (const { entries: keys } of scanScope(selection.scope, { calls, signal, ...reading })) {
     for (let at = 0; at < keys.length; at += CHECKS_PER_REQUEST) {
       const steps = keys
         .slice(at, at + CHECKS_PER_REQUEST)
@@ -109,16 +110,16 @@ async function* stepsOf(
         : []
       for (const [index, step] of writes.entries()) {
         const found = existing[index]
-        const isCopy = !isMove && found?.value === step.source.value
+        const isCopy = !isMove && found && fromBase64(found.value) === step.source.value
         yield found === undefined ? step : { ...step, outcome: isCopy ? 'atTarget' : 'conflict' }
       }
     }
   }
 }
 
-function stepOf(source: KeyValue, selection: Selection, request: CopyRequest): Step {
+function stepOf(source: StoredEntry, selection: Selection, request: CopyRequest): Step {
   const { prefix } = selection.scope
-  const key = fromBase64(source.key)
+  const { key } = source
   // The target may be inside the source, and an interrupted attempt has then put keys there.
   if (request.target.startsWith(prefix) && key.startsWith(request.target)) {
     return { source, target: key, outcome: 'atTarget' }

@@ -1,12 +1,14 @@
 /** Deletes the keys of a selection. */
-import { type ByteString, fromBase64, toBase64 } from '../../../src/base/bytes/byte-string.js'
+import { type ByteString, toBase64 } from '../../../src/base/bytes/byte-string.js'
 import { countOf } from '../../../src/base/format/count-text.js'
+import { firstRevisionWhere } from '../../../src/key-restore/bisect.js'
 import { rangeOf } from '../../data/keys/key-scope.js'
+import { entryOf } from '../gateway-store.js'
 import { KeyReader } from '../key-reader.js'
 import { UnknownOutcome } from '../lost-response.js'
-import type { KeyValue, RangeResponse, TxnResponse } from '../messages.js'
-import { type BulkOptions, GuardedChanges } from './guarded-changes.js'
+import type { RangeResponse, TxnResponse } from '../messages.js'
 import { type Selection, scanScope } from './key-selection.js'
+import { type BulkOptions, type Step, writeSteps } from './write-steps.js'
 
 /** etcd's default limit is 128 operations per transaction, and the response holds the values. */
 const KEYS_PER_REQUEST = 50
@@ -58,11 +60,16 @@ async function deleteRange(selection: Selection, options: DeleteOptions): Promis
   const { lostCount } = calls
   try {
     const { header, responses = [] } = await calls.call<TxnResponse>('kv/txn', body)
-    const now = BigInt(header.revision ?? 0)
+    const now = Number(header.revision ?? 0)
     const count = Number(responses[0]?.response_delete_range?.deleted ?? 0)
-    if (count > 0) return { count, undoRevision: String(now - 1n) }
-    const earlier = calls.lostCount > lostCount && (await findDeletion(selection, now, options))
-    if (earlier) return earlier
+    const deletion =
+      count > 0
+        ? { count, undoRevision: String(now - 1) }
+        : calls.lostCount > lostCount && (await findDeletion(selection, now, options))
+    if (deletion) {
+      options.onCommit?.(Number(deletion.undoRevision) + 1)
+      return deletion
+    }
   } catch (error) {
     throw calls.lostCount > lostCount ? new UnknownOutcome(error) : error
   }
@@ -72,67 +79,51 @@ async function deleteRange(selection: Selection, options: DeleteOptions): Promis
 /** Bisects the history for the revision at which the counted keys disappeared. */
 async function findDeletion(
   selection: Selection,
-  now: bigint,
+  now: number,
   { calls }: DeleteOptions,
 ): Promise<Deletion | undefined> {
-  const read = (revision: bigint, request: object): Promise<RangeResponse> =>
+  const read = (revision: number, request: object): Promise<RangeResponse> =>
     calls.call('kv/range', { ...wireRangeOf(selection), revision: String(revision), ...request })
   const oneCounted = { max_create_revision: selection.revision, limit: 1, keys_only: true }
-  const areGone = async (revision: bigint): Promise<boolean> =>
+  const areGone = async (revision: number): Promise<boolean> =>
     (await read(revision, oneCounted)).kvs === undefined
   if (!(await areGone(now))) return undefined
-  let [present, gone] = [BigInt(selection.revision), now]
-  while (gone - present > 1n) {
-    const middle = (present + gone) / 2n
-    if (await areGone(middle)) gone = middle
-    else present = middle
-  }
+  const span = { before: Number(selection.revision), last: now }
+  const present = (await firstRevisionWhere(areGone, span)) - 1
   const { count = '0' } = await read(present, { count_only: true })
   return { count: Number(count), undoRevision: String(present) }
 }
 
 async function deleteOneByOne(selection: Selection, options: DeleteOptions): Promise<Deletion> {
-  const changes = new GuardedChanges(options)
-  const keys: ByteString[] = []
-  let undoRevision = selection.revision
-  const deletion = (): Deletion => ({
-    count: changes.done,
-    undoRevision,
-    written: new Set(keys.slice(0, changes.possiblyDone)),
-  })
-  try {
-    if (options.ignoresUpdates) {
-      undoRevision = await new KeyReader(options).currentRevision(selection.scope.prefix)
-    }
-    for await (const entry of countedKeysAt(undoRevision, selection, options)) {
-      const key = fromBase64(entry.key)
-      keys.push(key)
-      await changes.add({ key, seenRevision: entry.mod_revision })
-    }
-    await changes.flush()
-  } catch (error) {
-    const failure = changes.failure(error, `of ${countOf(selection.count, 'key')} were deleted`)
-    return { ...deletion(), failure }
-  }
-  return deletion()
+  const undoRevision = options.ignoresUpdates
+    ? await new KeyReader(options).currentRevision(selection.scope.prefix)
+    : selection.revision
+  const describe = (): string => `of ${countOf(selection.count, 'key')} were deleted`
+  const steps = deletionsAt(undoRevision, selection, options)
+  const { keys, ...result } = await writeSteps(steps, { ...options, describe })
+  return { ...result, undoRevision, written: new Set(keys) }
 }
 
-/** The counted keys that still exist at a revision, whatever their values are by then. */
-async function* countedKeysAt(
+/** Deletes the counted keys that still exist at a revision, whatever their values are by then. */
+async function* deletionsAt(
   revision: string,
   { scope, revision: counted }: Selection,
   { calls, signal }: DeleteOptions,
-): AsyncGenerator<KeyValue, void, void> {
+): AsyncGenerator<readonly Step[], void, void> {
   const reader = new KeyReader({ calls, signal, revision })
   const pages = scanScope(scope, { calls, signal, revision: counted, isKeysOnly: true })
-  for await (const { keys } of pages) {
-    for (let at = 0; at < keys.length; at += KEYS_PER_REQUEST) {
-      const part = keys.slice(at, at + KEYS_PER_REQUEST)
-      const entries =
-        revision === counted ? part : await reader.getAll(part.map(({ key }) => fromBase64(key)))
-      for (const entry of entries) {
-        if (entry !== undefined && BigInt(entry.create_revision) <= BigInt(counted)) yield entry
-      }
+  for await (const { entries } of pages) {
+    for (let at = 0; at < entries.length; at += KEYS_PER_REQUEST) {
+      const part = entries.slice(at, at + KEYS_PER_REQUEST)
+      const found =
+        revision === counted
+          ? part
+          : (await reader.getAll(part.map(({ key }) => key))).flatMap((one) =>
+              one ? entryOf(one) : [],
+            )
+      yield found
+        .filter(({ createRevision }) => createRevision <= Number(counted))
+        .map(({ key, modRevision }) => ({ key, seenRevision: String(modRevision) }))
     }
   }
 }

@@ -1,16 +1,17 @@
 import {
   type ByteString,
-  fromBase64,
   fromText,
   keyAfter,
+  prefixEnd,
 } from '../../../src/base/bytes/byte-string.js'
 import { countOf, countText } from '../../../src/base/format/count-text.js'
 import { nameOfKey } from '../../../src/base/format/key-name.js'
+import type { StoredEntry } from '../../../src/key-restore/key-store.js'
+import { scan } from '../../../src/key-restore/scan.js'
 import { excerptAt, type FoundKey, matcher, sortedKeys } from '../../data/keys/key-match.js'
 import { readKubernetes } from '../../data/kubernetes/kubernetes-object.js'
+import { gatewayReader } from '../../member/gateway-store.js'
 import { KeyReader } from '../../member/key-reader.js'
-import { scanKeys } from '../../member/key-scan.js'
-import type { KeyValue } from '../../member/messages.js'
 import { button, h, link } from '../../page/elements.js'
 import { TreeNavigation } from '../../page/tree-navigation.js'
 import { failureBox, isAborted, type ViewOptions } from '../../page/view.js'
@@ -80,21 +81,19 @@ export class KeyResults {
     let drawnMs = 0
     // Removes the button that started this search, because a second click would scan twice.
     this.#state.replaceChildren('Searching…')
-    const options = {
-      calls: page.calls,
-      signal,
-      prefix,
-      revision,
-      from: this.#next,
-      isKeysOnly,
-      isSerializable,
-    }
+    const range = { key: this.#next ?? prefix, end: prefixEnd(prefix) }
+    const past = revision === undefined ? undefined : Number(revision)
+    const options = { signal, revision: past, isKeysOnly, isSerializable }
     try {
-      for await (const { keys, remaining } of scanKeys(options)) {
+      for await (const { entries: keys, remaining } of scan(
+        gatewayReader(page.calls),
+        range,
+        options,
+      )) {
         for (const entry of keys) this.#addIfMatching(entry, find)
         this.#scanned += keys.length
         const last = keys.at(-1)
-        if (last !== undefined) this.#next = keyAfter(fromBase64(last.key))
+        if (last !== undefined) this.#next = keyAfter(last.key)
         if (remaining > keys.length && this.#scanned >= end) {
           this.#draw()
           this.#state.append(
@@ -115,17 +114,16 @@ export class KeyResults {
     }
   }
 
-  #addIfMatching(entry: KeyValue, find: (bytes: ByteString) => number): void {
-    const key = fromBase64(entry.key)
+  #addIfMatching(entry: StoredEntry, find: (bytes: ByteString) => number): void {
+    const { key, value, createRevision, modRevision, version } = entry
     const isNamed = find(key) >= 0
-    const value = isNamed ? '' : fromBase64(entry.value)
     const at = isNamed ? -1 : find(value)
     if (!isNamed && at < 0) return
     this.#found.push({
       key,
-      createRevision: Number(entry.create_revision),
-      modRevision: Number(entry.mod_revision),
-      version: Number(entry.version ?? 0),
+      createRevision,
+      modRevision,
+      version,
       ...(at >= 0 && {
         excerpt: this.#excerpt(value, at),
       }),

@@ -92,7 +92,7 @@ describeWith(['daemon', 'chromium', 'etcd', 'etcdctl'], 'the jobs of the console
   test('an import asks before the tab closes, can be cancelled, and is finished by a repetition', async () => {
     await preview(csvOf('c/', 350))
     await user.intercept({ nth: 2 }, async (route) => {
-      await user.see('100 of 350 keys written…')
+      await user.see('128 of 350 keys written…')
       await picture('job running')
       const asked = user.page.waitForEvent('dialog')
       await user.page.close({ runBeforeUnload: true })
@@ -101,11 +101,11 @@ describeWith(['daemon', 'chromium', 'etcd', 'etcdctl'], 'the jobs of the console
       await route.continue()
     })
     await user.press('Write 350 keys')
-    await user.seeResult('200 of 350 keys were written. Cause: The job was cancelled.')
-    expect(await countOf('c/')).toBe(200)
+    await user.seeResult('256 of 350 keys were written. Cause: The job was cancelled.')
+    expect(await countOf('c/')).toBe(256)
     await user.press('Preview')
-    await user.press('Write 150 keys')
-    await user.seeResult('150 keys written.')
+    await user.press('Write 94 keys')
+    await user.seeResult('94 keys written.')
   })
 
   test('an import waits for a member that was killed', async () => {

@@ -7,7 +7,7 @@ import {
   writeFileSync,
   writeSync,
 } from 'node:fs'
-import type { Change, Copied } from './batches.js'
+import type { Change, Copied } from './changes.js'
 
 /** Identifies the migration of a state file: another one must not continue from it. */
 export interface Identity {

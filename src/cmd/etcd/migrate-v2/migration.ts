@@ -1,5 +1,9 @@
+import { fromText } from '../../../base/bytes/byte-string.js'
+import { failureText } from '../../../base/failure-text.js'
+import { BulkWriter } from '../../../key-restore/bulk-writer.js'
+import { kindOfRejection } from '../../../key-restore/key-store.js'
 import { sleep } from '../../../platform/timers.js'
-import { batchesOf, type Change, changesTowards } from './batches.js'
+import { bytesOf, type Change, changesTowards } from './changes.js'
 import type { Journal } from './journal.js'
 import type { MigrateOptions } from './options.js'
 import { Progress, type ProgressStream } from './progress.js'
@@ -41,6 +45,8 @@ const EXPIRY_AHEAD_MS = 3000
 /** The gRPC status for an expired lease. Nothing else in these transactions can cause it. */
 const NOT_FOUND = 5
 const LEASE_ATTEMPTS_MAX = 5
+/** A conditional delete is a nested transaction, which needs one of etcd's 128 operations. */
+const CHANGES_PER_TXN_MAX = 127
 
 /**
  * The prefix to strip from each key. Throws if the prefix is a key, which would be left unnamed.
@@ -116,10 +122,20 @@ export class Migration {
       (change) => change.kind === 'put' || !isUnlisted(change.key),
     )
     const shown = new Progress(progress, changes.length)
-    for (const batch of batchesOf(changes)) {
-      await this.#write(batch)
-      shown.advance(batch.length)
-    }
+    const keyed = changes.map((change) => ({
+      key: fromText(change.kind === 'put' ? change.item.key : change.key),
+      change,
+    }))
+    await new BulkWriter<(typeof keyed)[number]>(
+      {
+        concurrency: 1,
+        commit: (batch) => this.#write(batch.map(({ change }) => change)),
+        bytesOf: ({ change }) => bytesOf(change),
+        kindOf: (error) => kindOfRejection(failureText(error)),
+        sleep,
+      },
+      { countMax: CHANGES_PER_TXN_MAX, onWritten: ({ length }) => shown.advance(length) },
+    ).write([keyed])
     shown.end()
     this.#nextDeadlineMs = Number.POSITIVE_INFINITY
     for (const { deadlineMs } of items.values()) {
@@ -140,7 +156,7 @@ export class Migration {
   }
 
   /** If a lease expires between its grant and its use, retries with a new one. */
-  async #write(batch: readonly Change[]): Promise<void> {
+  async #write(batch: readonly Change[]): Promise<number> {
     const { target, journal } = this.#parts
     journal.begin(batch)
     for (let attempt = 1; ; attempt += 1) {
@@ -150,8 +166,9 @@ export class Migration {
         leases.set(change.item.key, await this.#leaseUntil(change.item.deadlineMs))
       }
       try {
-        journal.done(batch, await target.write(batch, (key) => leases.get(key)))
-        return
+        const revision = await target.write(batch, (key) => leases.get(key))
+        journal.done(batch, revision)
+        return revision
       } catch (thrown) {
         const isLeaseGone = (thrown as { status?: unknown }).status === NOT_FOUND
         if (!isLeaseGone || attempt === LEASE_ATTEMPTS_MAX) throw thrown

@@ -5,6 +5,7 @@ import { ClientError } from '../../../client/client-error.js'
 import { boundsOf, bytesOf } from '../../../client/keys.js'
 import { grantLease } from '../../../client/lease/grant-lease.js'
 import { METHODS } from '../../../client/methods.js'
+import { exceedsLimit } from '../../../key-restore/key-store.js'
 import { STATUS } from '../../../net/grpc/status.js'
 import { sleep as pause } from '../../../platform/timers.js'
 import {
@@ -15,7 +16,7 @@ import {
   RequestOp,
   TxnRequest,
 } from '../../../wire/rpc.js'
-import type { Change } from './batches.js'
+import type { Change } from './changes.js'
 import type { Credentials } from './options.js'
 
 const CALL_TIMEOUT_MS = 15_000
@@ -113,6 +114,7 @@ async function retried<Response>(call: () => Promise<Response>): Promise<Respons
       const { status, isUnsent } = ClientError.from(thrown)
       // `isUnsent`: no member could be reached for the whole timeout.
       if (attempt === ATTEMPTS_MAX || isUnsent || !RETRIED.has(status)) throw thrown
+      if (exceedsLimit(thrown)) throw thrown
       await pause(ATTEMPT_PAUSE_MS)
     }
   }

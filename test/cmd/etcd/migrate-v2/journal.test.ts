@@ -4,7 +4,7 @@ import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { afterEach, beforeEach, expect, test } from 'vitest'
-import type { Change } from '../../../../src/cmd/etcd/migrate-v2/batches.js'
+import type { Change } from '../../../../src/cmd/etcd/migrate-v2/changes.js'
 import { Journal } from '../../../../src/cmd/etcd/migrate-v2/journal.js'
 
 const base = fileURLToPath(new URL('../../../../.tmp/', import.meta.url))

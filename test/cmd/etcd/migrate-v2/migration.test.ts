@@ -1,7 +1,7 @@
 // Goal: a member that does not list hidden keys causes no deletion of their copies. Method: one
 // pass over an empty source, with a journal of earlier copies and a recording target.
 import { expect, test } from 'vitest'
-import type { Change } from '../../../../src/cmd/etcd/migrate-v2/batches.js'
+import type { Change } from '../../../../src/cmd/etcd/migrate-v2/changes.js'
 import { Migration, type MigrationParts } from '../../../../src/cmd/etcd/migrate-v2/migration.js'
 
 test.each([
@@ -18,6 +18,7 @@ test.each([
     target: {
       write: async (batch: readonly Change[]) => {
         for (const change of batch) if (change.kind === 'delete') deleted.push(change.key)
+        return 3
       },
     },
     journal: {

@@ -1,13 +1,7 @@
 // Goal: a v2 tree is converted to the right v3 keys. Method: v2 API responses, and the resulting
 // keys, deadlines and transactions.
 import { expect, test } from 'vitest'
-import {
-  BATCH_BYTES_MAX,
-  BATCH_CHANGES_MAX,
-  batchesOf,
-  type Change,
-  changesTowards,
-} from '../../../../src/cmd/etcd/migrate-v2/batches.js'
+import { changesTowards } from '../../../../src/cmd/etcd/migrate-v2/changes.js'
 import { flattenTree, type Item } from '../../../../src/cmd/etcd/migrate-v2/v2-tree.js'
 
 const AT = 1_000_000
@@ -98,20 +92,4 @@ test('only changed keys and keys with an uncertain outcome are written', () => {
     { kind: 'put', item: item('doubtful', 1) },
     { kind: 'put', item: item('new', 5) },
   ])
-})
-
-test('transactions are limited by operations and bytes, and a large value gets its own', () => {
-  const put = (key: string, bytes: number): Change => ({
-    kind: 'put',
-    item: item(key, 1, 'v'.repeat(bytes)),
-  })
-  const many = Array.from({ length: 2 * BATCH_CHANGES_MAX + 1 }, (_, at) => put(`k${at}`, 1))
-  expect([...batchesOf(many)].map(({ length }) => length)).toEqual([
-    BATCH_CHANGES_MAX,
-    BATCH_CHANGES_MAX,
-    1,
-  ])
-  const large = [put('a', 10), put('b', BATCH_BYTES_MAX + 5), put('c', BATCH_BYTES_MAX - 1)]
-  expect([...batchesOf(large)].map(({ length }) => length)).toEqual([1, 1, 1])
-  expect([...batchesOf([])]).toEqual([])
 })

@@ -1,7 +1,7 @@
 // Goal: a batch is applied once, also when its response is lost or other clients write. Method: a member behind a relay.
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest'
 import { connect, type SimpleClient } from '../../../../src/client/simple-client.js'
-import type { Change } from '../../../../src/cmd/etcd/migrate-v2/batches.js'
+import type { Change } from '../../../../src/cmd/etcd/migrate-v2/changes.js'
 import { V3Target } from '../../../../src/cmd/etcd/migrate-v2/v3-target.js'
 import { relayLosingResponse } from '../../../client/lost-response.js'
 import { startMember, type TestMember } from '../../../client/test-member.js'

@@ -64,10 +64,10 @@ test('a move that could not be repeated, or that would leave no name, is rejecte
   expect(Object.keys(store.all())).toEqual(['m/old/a', 'm/old/old/x'])
 })
 
-/** 120 keys, which take three transactions to move and two to copy. */
+/** 150 keys, which take three transactions to move and two to copy. */
 function manyKeys(target = 'new/', isMove = true) {
   const store = new SmallStore()
-  for (let at = 100; at < 220; at++) store.set(`old/${at}`, 'x')
+  for (let at = 100; at < 250; at++) store.set(`old/${at}`, 'x')
   const move = () => transfer(store, { prefix: 'old/', target, isMove })
   const moved = () => Object.keys(store.all()).filter((key) => key.startsWith(target))
   return { store, move, moved }
@@ -84,21 +84,21 @@ test('a move writes nothing if any target key exists', async () => {
 
 test('a move that stops halfway says which keys moved, and can be repeated', async () => {
   const { store, move, moved } = manyKeys()
-  store.beforeWrite = () => store.set('old/160', 'theirs')
+  store.beforeWrite = () => store.set('old/170', 'theirs')
   await expect(move()).rejects.toThrow(
-    '50 of 120 keys were moved, up to new/149. Cause: Another client has changed',
+    '64 of 150 keys were moved, up to new/163. Cause: Another client has changed',
   )
-  expect([moved().length, moved().at(-1)]).toEqual([50, 'new/149'])
+  expect([moved().length, moved().at(-1)]).toEqual([64, 'new/163'])
   store.beforeWrite = () => undefined
-  expect(await move()).toMatchObject({ written: 70 })
-  expect(store.all()['new/160']).toBe('theirs')
+  expect(await move()).toMatchObject({ written: 86 })
+  expect(store.all()['new/170']).toBe('theirs')
 })
 
 test.each([
-  ['move', 'new/', 50],
-  ['move', 'old/sub/', 50],
-  ['copy', 'new/', 100],
-  ['copy', 'old/sub/', 100],
+  ['move', 'new/', 64],
+  ['move', 'old/sub/', 64],
+  ['copy', 'new/', 128],
+  ['copy', 'old/sub/', 128],
 ])('a %s to %s reports keys in doubt, and a repetition finishes it', async (kind, to, count) => {
   const { store, move, moved } = manyKeys(to, kind === 'move')
   store.afterWrite = () => {
@@ -106,8 +106,8 @@ test.each([
   }
   await expect(move()).rejects.toThrow(`The outcome for the next ${count} keys is unknown.`)
   store.afterWrite = () => undefined
-  expect(await move()).toMatchObject({ written: 120 - count })
-  expect(moved()).toEqual(Array.from({ length: 120 }, (_, at) => `${to}${100 + at}`))
+  expect(await move()).toMatchObject({ written: 150 - count })
+  expect(moved()).toEqual(Array.from({ length: 150 }, (_, at) => `${to}${100 + at}`))
 })
 
 test.each([
@@ -125,4 +125,21 @@ test.each([
   store.set('c', undefined)
   expect((await deleteSelection(selection, options)).written).toEqual(new Set(gone))
   expect(Object.keys(store.all())).toEqual(left)
+})
+
+test('a deletion whose response is lost reports its own revision', async () => {
+  const store = new SmallStore()
+  store.set('a', 'stale')
+  store.afterWrite = () => {
+    store.afterWrite = () => undefined
+    store.set('b', 'theirs')
+    throw new CallFailure('unreachable', 'The member is not responding.')
+  }
+  const revisions: number[] = []
+  const onCommit = (revision: number) => revisions.push(revision)
+  const calls = new RepeatingCalls(store.calls)
+  const options = { calls, signal, ignoresUpdates: false, onProgress: () => undefined, onCommit }
+  const search = { text: 'stale', searched: 'values' } as const
+  await deleteSelection(await selectKeys({ prefix: '', search }, options), options)
+  expect(revisions).toEqual([3])
 })

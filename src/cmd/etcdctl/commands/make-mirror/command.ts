@@ -1,6 +1,7 @@
 import type { Command } from '../../../../cli/command.js'
 import { badArguments, CommandFailure } from '../../../../cli/command-failure.js'
 import { countFlag, numberFlag, switchFlag, textFlag } from '../../../../cli/flag.js'
+import { installNativeLatin1 } from '../../../../platform/native-latin1.js'
 import { setInterval } from '../../../../platform/timers.js'
 import { loginTimeoutOf, tlsFrom, userFrom } from '../../session/client-settings.js'
 import type { Run, Session } from '../../session/session.js'
@@ -50,6 +51,7 @@ async function run(session: Session): Promise<void> {
     ...loginTimeoutOf(flags, user),
   })
   if (flags.text('dest-user') !== '') await session.logIn(to)
+  installNativeLatin1()
   const mirror = new Mirror({
     from: await session.client(),
     to,

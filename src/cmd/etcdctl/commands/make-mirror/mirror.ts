@@ -1,25 +1,26 @@
 import { bytesFromText } from '../../../../base/bytes/byte-text.js'
+import { latin1FromBytes } from '../../../../base/bytes/latin1.js'
 import { NO_LEASE, type Revision, revision } from '../../../../base/ids.js'
 import { prefixEnd } from '../../../../base/prefix-end.js'
 import { CommandFailure } from '../../../../cli/command-failure.js'
 import type { EtcdClient } from '../../../../client/client.js'
 import { bareReason, ClientError } from '../../../../client/client-error.js'
 import { METHODS } from '../../../../client/methods.js'
+import { BulkWriter } from '../../../../key-restore/bulk-writer.js'
+import type { Write } from '../../../../key-restore/key-store.js'
+import { scan } from '../../../../key-restore/scan.js'
 import { retryThrottled } from '../../../../key-restore/throttling.js'
 import { sleep } from '../../../../platform/timers.js'
 import type { Event, KeyValue } from '../../../../wire/mvccpb.js'
 import {
   DeleteRangeRequest,
   PutRequest,
-  RangeRequest,
   RequestOp,
   TxnRequest,
   WatchCreateRequest,
 } from '../../../../wire/rpc.js'
-import { PutBatcher } from './put-batcher.js'
+import { clientStore } from '../../session/grpc-store.js'
 
-/** Number of keys per range request. */
-const PAGE_KEYS = 1000
 const LOWEST = new Uint8Array(1)
 const COMPACTED = 'etcdserver: mvcc: required revision has been compacted'
 const WATCH_ENDED = 'mirroring stopped: the watch on the source was canceled'
@@ -61,28 +62,28 @@ export class Mirror {
   /** Copies all keys and returns the revision at which they were read. */
   async #copyAll(): Promise<number> {
     const { from, to, txnOpsMax } = this.#options
-    const batcher = new PutBatcher(to, txnOpsMax)
-    let { key, rangeEnd } = this.#range
-    let at: Revision | undefined
-    for (;;) {
-      const page = {
-        key,
-        rangeEnd,
-        limit: PAGE_KEYS,
-        ...(at === undefined ? {} : { revision: at }),
-      }
-      const { header, kvs, more } = await from.call(METHODS.range, RangeRequest.create(page))
-      at ??= header?.revision ?? revision(0)
-      const puts = kvs.map((kv) => this.#copyOf(kv))
-      while (puts.length > 0) {
-        const count = await batcher.writeSome(puts)
-        puts.splice(0, count)
-        this.total += count
-      }
-      const last = kvs.at(-1)
-      if (!more || last === undefined) return at
-      key = Uint8Array.from([...last.key, 0])
+    const range = {
+      key: latin1FromBytes(this.#range.key),
+      end: latin1FromBytes(this.#range.rangeEnd),
     }
+    const [cut, newPrefix] = [this.#prefix.length, latin1FromBytes(this.#newPrefix)]
+    let at = 0
+    async function* copies(): AsyncGenerator<readonly Write[], void, void> {
+      for await (const page of scan(clientStore(from, { attemptsMax: 1 }), range)) {
+        at = page.revision
+        yield page.entries.map(({ key, value }) => ({
+          key: newPrefix + key.slice(cut),
+          wanted: { value, lease: NO_LEASE },
+        }))
+      }
+    }
+    const inOrder = { ...clientStore(to, { attemptsMax: 1 }), concurrency: 1 }
+    const onWritten = ({ length }: readonly Write[]): void => {
+      this.total += length
+    }
+    const countMax = txnOpsMax || Number.POSITIVE_INFINITY
+    await new BulkWriter<Write>(inOrder, { countMax, onWritten }).write(copies())
+    return at
   }
 
   async #follow(startRevision: Revision): Promise<void> {

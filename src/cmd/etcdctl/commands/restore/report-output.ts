@@ -16,6 +16,7 @@ const LABELS: Readonly<Record<Outcome, readonly [string, string?]>> = {
   keptNewer: ['kept, created since then'],
   leaseExpired: ['skipped, lease expired'],
   lock: ['skipped, lock or election'],
+  leased: ['skipped, has a lease'],
   conflict: ['failed, changed during the restore'],
   denied: ['failed, no permission for the key or for other keys of its lease'],
   tooLarge: ["failed, too large for the member's --max-request-bytes, or for a proxy"],
@@ -41,7 +42,8 @@ export function reportText(session: Session, summary: RestoreSummary): string {
     if (count > keys.length) keys.push('…')
     return [{ count, text: `${isPreview ? planned : done}: ${keys.join(', ')}` }]
   })
-  if (report.inDoubt > 0) rows.push({ count: report.inDoubt, text: 'unknown, no response' })
+  if (report.inDoubt > 0)
+    rows.push({ count: report.inDoubt, text: 'unknown, may have been written' })
   const width = Math.max(...rows.map(({ count }) => String(count).length))
   const result = isComplete ? 'Restored' : 'Incomplete restore'
   return [

@@ -13,9 +13,9 @@ import {
 } from '../../../../key-restore/restore.js'
 import { historyAt, type RestoreSource } from '../../../../key-restore/scan.js'
 import { installNativeLatin1 } from '../../../../platform/native-latin1.js'
+import { grpcStore } from '../../session/grpc-store.js'
 import type { Session } from '../../session/session.js'
 import { untilSignal } from '../../session/signals.js'
-import { grpcStore } from './grpc-store.js'
 import { type RestoreSummary, reportJson, reportText } from './report-output.js'
 import { repeatedTime, revisionOfTime } from './revision-of-time.js'
 import { givenRevision, keysText, selectedRange, wantsJson } from './selection.js'
@@ -39,7 +39,7 @@ export async function runRestoreCommand(session: Session): Promise<void> {
   let origin: Origin | undefined
   try {
     // A wrong endpoint or a missing permission must show before a backup is downloaded.
-    await store.range({ range, limit: 1, revision: undefined })
+    await store.range({ range, limit: 1 })
     origin = await openOrigin(session, store, range)
     const isExact = session.flags.isOn('exact')
     const request = { range, source: origin.source, revertsChanged: isExact, deletesNewer: isExact }

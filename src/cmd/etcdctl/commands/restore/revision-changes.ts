@@ -8,8 +8,8 @@ import type { KeyRange } from '../../../../key-restore/key-store.js'
 import { monotonicMs, sleep } from '../../../../platform/timers.js'
 import type { Event } from '../../../../wire/mvccpb.js'
 import type { WatchResponse } from '../../../../wire/rpc.js'
+import { wireRange } from '../../session/grpc-store.js'
 import type { Session } from '../../session/session.js'
-import { wireRange } from './selection.js'
 
 /** A member ignores a progress request while the watch is catching up, so it is repeated. */
 const POLL_INTERVAL_MS = 50

@@ -1,10 +1,10 @@
 /** The arguments that `history` and `restore` share. */
-import { bytesFromLatin1, latin1FromBytes } from '../../../../base/bytes/latin1.js'
+import { latin1FromBytes } from '../../../../base/bytes/latin1.js'
 import { keyText } from '../../../../base/format/key-text.js'
 import { badArguments } from '../../../../cli/command-failure.js'
 import { unsupportedFormat } from '../../../../cli/output-format.js'
 import { type KeyRange, rangeOfKey } from '../../../../key-restore/key-store.js'
-import { keyRangeOf, type RangeArgument } from '../../arguments/key-range.js'
+import { keyRangeOf } from '../../arguments/key-range.js'
 import type { Session } from '../../session/session.js'
 
 const SHOWN_KEY_LENGTH_MAX = 200
@@ -20,12 +20,6 @@ export function selectedRange({ flags, args }: Session, command: string): KeyRan
   if (end !== '\0' && end <= key) throw badArguments('range_end must be greater than the key')
   return { key, end }
 }
-
-/** A range as a request has it. */
-export const wireRange = ({ key, end }: KeyRange): RangeArgument => ({
-  key: bytesFromLatin1(key),
-  rangeEnd: bytesFromLatin1(end === rangeOfKey(key).end ? '' : end),
-})
 
 /** The value of `--rev`; undefined = not given. */
 export function givenRevision({ flags }: Session): number | undefined {

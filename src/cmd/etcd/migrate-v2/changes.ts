@@ -12,14 +12,6 @@ export type Change =
   | Readonly<{ kind: 'put'; item: Item }>
   | Readonly<{ kind: 'delete'; key: string; revision: number | undefined }>
 
-/**
- * Maximum operations per transaction. etcd's default limit (--max-txn-ops) is 128, and a
- * conditional delete is a nested transaction, which needs one operation from that budget.
- */
-export const BATCH_CHANGES_MAX = 127
-/** Maximum bytes per transaction, unless one change is larger. etcd's request limit is 1.5 MiB. */
-export const BATCH_BYTES_MAX = 1024 * 1024
-
 /** The changes that bring the target (`copied`) up to date with the source (`items`). */
 export function changesTowards(
   items: ReadonlyMap<string, Item>,
@@ -38,25 +30,7 @@ export function changesTowards(
 }
 
 /** A key appears in its operation and in each comparison that guards it. */
-const bytesOf = (change: Change): number =>
+export const bytesOf = (change: Change): number =>
   change.kind === 'delete'
     ? 3 * Buffer.byteLength(change.key)
     : 2 * Buffer.byteLength(change.item.key) + Buffer.byteLength(change.item.value)
-
-/** Splits changes into batches that each fit in one transaction. */
-export function* batchesOf(changes: readonly Change[]): Generator<readonly Change[]> {
-  let batch: Change[] = []
-  let bytes = 0
-  for (const change of changes) {
-    const more = bytesOf(change)
-    const isFull = batch.length === BATCH_CHANGES_MAX || bytes + more > BATCH_BYTES_MAX
-    if (batch.length > 0 && isFull) {
-      yield batch
-      batch = []
-      bytes = 0
-    }
-    batch.push(change)
-    bytes += more
-  }
-  if (batch.length > 0) yield batch
-}
