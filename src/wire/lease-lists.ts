@@ -1,6 +1,8 @@
 /** Encodes the repeated fields of lease responses item by item, without an object per item. */
-import { writeLatin1 } from '../base/bytes/latin1.js'
+import type { Sequence } from '../base/collections/sequence.js'
 import type { LeaseId } from '../base/ids.js'
+import { copyKey, type KeyRecord, keyLength, WORD_BYTES } from '../base/keys/key-record.js'
+import { recordsOf } from '../base/keys/key-snapshot.js'
 import { forEachInSlices, type SlicedWork } from '../base/scheduling/sliced-work.js'
 import type { Encodable } from './codec.js'
 import { LeaseLeasesResponse, LeaseStatus, LeaseTimeToLiveResponse } from './rpc.js'
@@ -18,15 +20,18 @@ function varintBytes(value: number): number {
   return bytes
 }
 
-/** A latin1 key as an item of `LeaseTimeToLiveResponse.keys`. */
+/** A key as an item of `LeaseTimeToLiveResponse.keys`. */
 export const ATTACHED_KEY = {
-  bytesOf: (key: string): number => 1 + varintBytes(key.length) + key.length,
-  write(key: string, writer: Writer): void {
+  bytesOf({ view, offset }: KeyRecord): number {
+    const length = keyLength(view, offset)
+    return 1 + varintBytes(length) + length
+  },
+  write({ view, offset }: KeyRecord, writer: Writer): void {
+    const length = keyLength(view, offset)
     writer.uint32(KEYS_TAG)
-    writer.uint32(key.length)
-    writer.reserve(key.length)
-    writeLatin1(key, writer.buffer, writer.position)
-    writer.position += key.length
+    writer.uint32(length)
+    writer.reserve(length + WORD_BYTES)
+    writer.position = copyKey(view, offset, writer.buffer, writer.position)
   },
 }
 
@@ -47,8 +52,9 @@ export const LISTED_LEASE = {
 /** Encodes the body for `/leases/internal`: a message whose only field is this response. */
 export function* encodeForwardedTimeToLive(
   fields: Omit<Encodable<typeof LeaseTimeToLiveResponse>, 'keys'>,
-  keys: Iterable<string>,
+  latin1Keys: Sequence<string>,
 ): SlicedWork<Uint8Array> {
+  const keys = recordsOf(latin1Keys)
   const start = LeaseTimeToLiveResponse.encode(fields)
   let bytes = start.length
   yield* forEachInSlices(keys, (key) => (bytes += ATTACHED_KEY.bytesOf(key)))

@@ -2,6 +2,7 @@
 // predicted sizes. Method: keys and ids on both sides of the varint boundaries.
 import { expect, test } from 'vitest'
 import { leaseId } from '../../src/base/ids.js'
+import { recordsOf } from '../../src/base/keys/key-snapshot.js'
 import { runAtOnce } from '../../src/base/scheduling/sliced-work.js'
 import { LeaseInternalResponse } from '../../src/net/peer/calls/leader-calls.js'
 import {
@@ -17,7 +18,7 @@ const bytesOf = (key: string) => Buffer.from(key, 'latin1')
 
 test('the size of an attached key is the size of its field', () => {
   const sizes = KEYS.map((key) => LeaseTimeToLiveResponse.encode({ keys: [bytesOf(key)] }).length)
-  expect(KEYS.map(ATTACHED_KEY.bytesOf)).toEqual(sizes)
+  expect(Array.from(recordsOf(KEYS), ATTACHED_KEY.bytesOf)).toEqual(sizes)
 })
 
 test('a response with attached keys has the bytes of the general codec', () => {

@@ -4,7 +4,7 @@ import { invariant } from '../invariant.js'
 import { KeyList } from './key-list.js'
 import {
   compareRecords,
-  keyBytes,
+  copyKey,
   keyLength,
   keyString,
   recordBytes,
@@ -21,8 +21,6 @@ const SHARED_KEY_SHARE = 1 / 8
  * it has left, and one more key, must fit into a page.
  */
 const LIVE_SHARE_MIN = 1 - SHARED_KEY_SHARE
-/** From this length on, a native call copies a key faster than a loop. */
-const NATIVE_COPY_BYTES_MIN = 128
 
 /** Consecutive entries, each a word with a slot and then the record of its key. */
 interface Page {
@@ -105,21 +103,7 @@ export class KeyArena {
    * Copies the key to `start` of `target`, and returns its end. It may overwrite three more bytes.
    */
   copyTo(slot: number, target: Uint8Array, start: number): number {
-    const view = this.viewOf(slot)
-    let from = this.offsetOf(slot)
-    const end = start + keyLength(view, from)
-    if (end - start >= NATIVE_COPY_BYTES_MIN) target.set(keyBytes(view, from), start)
-    else {
-      for (let at = start; at < end; at += WORD_BYTES) {
-        from += WORD_BYTES
-        const word = view.getInt32(from, true)
-        target[at] = word
-        target[at + 1] = word >> 8
-        target[at + 2] = word >> 16
-        target[at + 3] = word >> 24
-      }
-    }
-    return end
+    return copyKey(this.viewOf(slot), this.offsetOf(slot), target, start)
   }
 
   /** The current keys of these slots. */

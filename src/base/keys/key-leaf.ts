@@ -140,7 +140,9 @@ export class KeyLeaf {
   }
 
   #list(): KeyList {
-    return this.#keys.list(this.#entries.slice(0, this.#width).map((entry) => entry >> 1))
+    const slots: number[] = []
+    for (let at = 0; at < this.#width; at++) slots.push(this.slotAt(at))
+    return this.#keys.list(slots)
   }
 
   /** A slot that leaves the leaf may get another key, so a snapshot needs the keys now. */

@@ -1,5 +1,5 @@
 import type { Sequence } from '../collections/sequence.js'
-import { compareRecords, KeyProbe, keyBytes, keyString } from './key-record.js'
+import { compareRecords, KeyProbe, type KeyRecord, keyBytes, keyString } from './key-record.js'
 
 const probe = new KeyProbe()
 
@@ -29,6 +29,11 @@ export class KeyList implements Sequence<string> {
   /** A view of the key at a position, which must exist. The caller must not change it. */
   bytesAt(at: number): Uint8Array {
     return keyBytes(this.#views[at] as DataView, this.#offsets[at] as number)
+  }
+
+  /** The record at a position, which must exist. */
+  recordAt(at: number): KeyRecord {
+    return { view: this.#views[at] as DataView, offset: this.#offsets[at] as number }
   }
 
   /** In a sorted list, the first position whose key is not below `key`; `length` if none is. */

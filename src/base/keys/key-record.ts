@@ -6,6 +6,12 @@ import { latin1FromRange } from '../bytes/latin1.js'
 
 export const WORD_BYTES = 4
 
+/** From this length on, a native call copies a key faster than a loop. */
+const NATIVE_COPY_BYTES_MIN = 128
+
+/** The address of a record. */
+export type KeyRecord = Readonly<{ view: DataView; offset: number }>
+
 /** Size of the record of a key with this length. */
 export const recordBytes = (length: number): number => WORD_BYTES + ((length + 3) & ~3)
 
@@ -18,6 +24,22 @@ export const keyBytes = (view: DataView, at: number): Uint8Array =>
 /** The key as a new latin1 string. */
 export const keyString = (view: DataView, at: number): string =>
   latin1FromRange(view.buffer, at + WORD_BYTES, at + WORD_BYTES + keyLength(view, at))
+
+/** Copies the key to `start` of `target`, and returns its end. It may overwrite three more bytes. */
+export function copyKey(view: DataView, offset: number, target: Uint8Array, start: number): number {
+  const end = start + keyLength(view, offset)
+  if (end - start >= NATIVE_COPY_BYTES_MIN) target.set(keyBytes(view, offset), start)
+  else {
+    for (let at = start; at < end; at += WORD_BYTES) {
+      const word = view.getInt32(offset + WORD_BYTES + at - start, true)
+      target[at] = word
+      target[at + 1] = word >> 8
+      target[at + 2] = word >> 16
+      target[at + 3] = word >> 24
+    }
+  }
+  return end
+}
 
 /** Compares two keys in unsigned bytewise order. The result is negative if the first is lower. */
 export function compareRecords(
@@ -61,7 +83,11 @@ const PROBE_BYTES_MIN = 1024
 
 /** A reusable buffer for a key that is searched for. It keeps the size of its longest key. */
 export class KeyProbe {
-  #view = new DataView(new ArrayBuffer(PROBE_BYTES_MIN))
+  #view: DataView
+
+  constructor(bytes = PROBE_BYTES_MIN) {
+    this.#view = new DataView(new ArrayBuffer(bytes))
+  }
 
   /** Returns a view with the key's record at offset 0, which is valid until the next call. */
   load(key: string): DataView {

@@ -1,6 +1,6 @@
-import type { Sequence } from '../collections/sequence.js'
 import type { KeyArena } from './key-arena.js'
 import { KeyLeaf } from './key-leaf.js'
+import type { KeyList } from './key-list.js'
 import {
   type Bounded,
   childIndex,
@@ -10,6 +10,7 @@ import {
   parentOf,
   splitIfFull,
 } from './key-nodes.js'
+import { KeySnapshot } from './key-snapshot.js'
 import { keysOutside, type MaySkip } from './keys-outside.js'
 
 /**
@@ -141,8 +142,8 @@ export class KeyTree {
   }
 
   /** The current keys in ascending order. It copies no key: a leaf is listed when it changes. */
-  snapshot(): Sequence<string> {
-    const leaves: (() => Iterable<string>)[] = []
+  snapshot(): KeySnapshot {
+    const leaves: (() => KeyList)[] = []
     let length = 0
     walkLeaves(this.#root, undefined, undefined, {
       skipsDeleted: false,
@@ -153,12 +154,7 @@ export class KeyTree {
         return true
       },
     })
-    return {
-      length,
-      *[Symbol.iterator]() {
-        for (const keysOfLeaf of leaves) yield* keysOfLeaf()
-      },
-    }
+    return new KeySnapshot(leaves, length)
   }
 
   #liveBelow(key: string): number {

@@ -1,6 +1,7 @@
 /** Permission checks that handlers make while they serve a call. */
 
 import { isCallerGone } from '../../../base/caller-gone.js'
+import type { Sequence } from '../../../base/collections/sequence.js'
 import type { ErrorCode } from '../../../base/errors.js'
 import { ANONYMOUS, type Caller, type GuardedRequest } from '../../../core/auth/authorize.js'
 import type { CallContext, UnaryCall } from '../../../ports/rpc.js'
@@ -50,16 +51,16 @@ export function permissionSnapshot(member: Pick<ServiceContext['member'], 'auth'
 export function checkKeysReadable(
   { access, member }: Context,
   call: CallContext,
-  keys: readonly string[],
+  keys: Sequence<string>,
 ): ErrorCode | undefined {
   const { auth } = member
   if (!auth.isEnabled || keys.length === 0) return undefined
   const caller = access.authenticate(call)
   if (typeof caller === 'string') return caller
   const { username } = caller
-  const isReadable =
-    auth.isAdmin(username) || keys.every((key) => auth.mayTouchKey(username, key, 'read'))
-  return isReadable ? undefined : 'PERMISSION_DENIED'
+  if (auth.isAdmin(username)) return undefined
+  for (const key of keys) if (!auth.mayTouchKey(username, key, 'read')) return 'PERMISSION_DENIED'
+  return undefined
 }
 
 /** A write that a call wants to propose. */

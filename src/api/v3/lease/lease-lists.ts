@@ -1,6 +1,8 @@
 import { bytesFromLatin1 } from '../../../base/bytes/latin1.js'
 import type { Sequence } from '../../../base/collections/sequence.js'
 import type { ErrorCode } from '../../../base/errors.js'
+import { type KeyRecord, keyString } from '../../../base/keys/key-record.js'
+import { recordsOf } from '../../../base/keys/key-snapshot.js'
 import { Semaphore } from '../../../base/scheduling/semaphore.js'
 import { runAtOnce, runInSlices, type SlicedWork } from '../../../base/scheduling/sliced-work.js'
 import { outOfMemory } from '../../../net/grpc/call-failures.js'
@@ -19,7 +21,7 @@ const WHOLE_KEY_BYTES_MAX = 64 * 1024
 type LeasesCall = UnaryCall<Encodable<typeof rpc.LeaseLeasesResponse>>
 type TimeToLiveFields = Encodable<typeof rpc.LeaseTimeToLiveResponse>
 /** Returns the error if the caller must not receive these items. */
-type Check<Item> = (items: readonly Item[]) => ErrorCode | undefined
+type Check<Item> = (items: Sequence<Item>) => ErrorCode | undefined
 
 /** Responds with lists of leases or of their keys. A long list is prepared in slices. */
 export class LeaseLists {
@@ -59,8 +61,10 @@ export class LeaseLists {
       return
     }
     const start = rpc.LeaseTimeToLiveResponse.encode(fields)
-    const list = ChunkedList.maybeCreate(this.#resourcesOf(call), start, keys, ATTACHED_KEY)
-    this.#run(call, send(call, list, check))
+    const records = recordsOf(keys)
+    const list = ChunkedList.maybeCreate(this.#resourcesOf(call), start, records, ATTACHED_KEY)
+    const checkRecords: Check<KeyRecord> = (some) => check(stringsOf(some))
+    this.#run(call, send(call, list, checkRecords))
   }
 
   *#listLeases(call: LeasesCall): SlicedWork<void> {
@@ -96,6 +100,14 @@ export class LeaseLists {
     })
   }
 }
+
+/** Builds the strings only if they are read, which the check of an administrator does not. */
+const stringsOf = (records: Sequence<KeyRecord>): Sequence<string> => ({
+  length: records.length,
+  *[Symbol.iterator]() {
+    for (const { view, offset } of records) yield keyString(view, offset)
+  },
+})
 
 function* untilCancelled(call: UnaryCall<never>, work: SlicedWork<void>): SlicedWork<void> {
   for (const _ of work) {

@@ -1,3 +1,4 @@
+import type { Sequence } from '../../../base/collections/sequence.js'
 import type { ErrorCode } from '../../../base/errors.js'
 import { passFailpoint } from '../../../base/fault-injection/failpoints.js'
 import type { LeaseId } from '../../../base/ids.js'
@@ -90,7 +91,7 @@ function serveTimeToLive(
 ): void {
   const { member } = context
   const permissions = permissionSnapshot(member)
-  const check = (keys: readonly string[]): ErrorCode | undefined =>
+  const check = (keys: Sequence<string>): ErrorCode | undefined =>
     wantsKeys && permissions.haveChanged()
       ? 'AUTH_OLD_REVISION'
       : checkKeysReadable(context, call, keys)
