@@ -25,6 +25,7 @@ import { etcdctl, howToAddMember, joinFlag, removeMember } from './suggestion.js
 
 /** A member that is this many entries behind counts as lagging. */
 export const LAG_ENTRIES = 5000
+const PERMANENT_FLAG = 'permanent-learners'
 
 /** The advice of docs/operate/disaster-recovery.md, as a clause. */
 export const QUORUM_REMEDY =
@@ -221,9 +222,18 @@ function checkQuorum(examination: Examination): readonly Finding[] {
   return [{ severity: 'danger', about, what, remedy }]
 }
 
+/** Whether a member is known to name this learner in its `--permanent-learners`. */
+const isPermanentLearner = ({ member }: Observation, { observations }: Examination): boolean =>
+  member.isLearner &&
+  observations
+    .map(({ flags, settings }) => settings?.get(PERMANENT_FLAG) ?? flags.get(PERMANENT_FLAG))
+    .some((names) => names?.split(/\s*,\s*/).includes(member.name))
+
 /** Silent while a member is down or a learner waits: those findings change the size first. */
 function checkSize(examination: Examination): readonly Finding[] {
-  const { observations } = examination
+  const observations = examination.observations.filter(
+    (one) => !isPermanentLearner(one, examination),
+  )
   const { length } = observations
   const isSettled = observations.every((one) => isVoter(one) && hasLeader(one))
   const followers = observations.filter(({ member, status }) => status?.leader !== member.ID)
@@ -243,22 +253,21 @@ function checkSize(examination: Examination): readonly Finding[] {
 function checkLearners(examination: Examination): readonly Finding[] {
   const { observations } = examination
   const leader = observations.find(({ member, status }) => status?.leader === member.ID)?.status
-  return observations.flatMap(
-    ({ member, name: about, status, laterAppliedIndex }): readonly Finding[] => {
-      if (!member.isLearner || status === undefined || leader === undefined) return []
-      if (status.leader === 0n) return []
-      if (leader.raftIndex - Math.max(status.raftIndex, laterAppliedIndex ?? 0) >= LAG_ENTRIES) {
-        const what = 'It is a learner that is still catching up.'
-        const remedy =
-          'wait and check again; a learner that keeps lagging has a slow disk or network'
-        return [{ severity: 'advice', about, what, remedy }]
-      }
-      const what = 'It is a learner that has caught up with the leader and can be promoted.'
-      const commands = [etcdctl(examination, ['member', 'promote', idToHex(member.ID)])]
-      const remedy = 'promote it to a voter, unless it is meant to stay a learner'
-      return [{ severity: 'advice', about, what, remedy, commands }]
-    },
-  )
+  return observations.flatMap((observation): readonly Finding[] => {
+    const { member, name: about, status, laterAppliedIndex } = observation
+    if (!member.isLearner || status === undefined || leader === undefined) return []
+    if (status.leader === 0n) return []
+    if (leader.raftIndex - Math.max(status.raftIndex, laterAppliedIndex ?? 0) >= LAG_ENTRIES) {
+      const what = 'It is a learner that is still catching up.'
+      const remedy = 'wait and check again; a learner that keeps lagging has a slow disk or network'
+      return [{ severity: 'advice', about, what, remedy }]
+    }
+    if (isPermanentLearner(observation, examination)) return []
+    const what = 'It is a learner that has caught up with the leader and can be promoted.'
+    const commands = [etcdctl(examination, ['member', 'promote', idToHex(member.ID)])]
+    const remedy = 'promote it to a voter, unless it is meant to stay a learner'
+    return [{ severity: 'advice', about, what, remedy, commands }]
+  })
 }
 
 function checkLag(examination: Examination): readonly Finding[] {

@@ -59,12 +59,20 @@ export const removeMember = (examination: Examination, observation: Observation)
 /** Whether the member is known to run this project's server. */
 export const hasExtensions = ({ metrics }: Observation): boolean => metrics?.hasExtensions === true
 
-/** The `--join` flag for a new member; undefined unless all members that are up support it. */
+const JOIN_CREDENTIALS =
+  ' (with authentication, also --join-token with a token from "etcdctl member invite NAME", ' +
+  'unless its certificate or --join-user names a user with the root role)'
+
+/** No metric says whether authentication is enabled, but without a user it cannot be. */
+const mayNeedCredentials = ({ metrics }: Observation): boolean =>
+  (metrics?.value('etcd_debugging_auth_revision') ?? 0) > 1
+
+/** The `--join` flags for a new member; undefined unless all members that are up support them. */
 export function joinFlag(examination: Examination, except?: Observation): string | undefined {
   const up = examination.observations.filter(isUp)
   const urls = up.filter((one) => one !== except).flatMap(({ member }) => member.clientURLs)
   if (urls.length === 0 || !up.every(hasExtensions)) return undefined
-  return `--join ${shellWord(urls.join(','))}`
+  return `--join ${shellWord(urls.join(','))}${up.some(mayNeedCredentials) ? JOIN_CREDENTIALS : ''}`
 }
 
 /** How to add a member to this cluster, as a clause. Only the user knows the new member's URLs. */

@@ -5,6 +5,7 @@ import { STARTUP_STATES, startupStateText } from '../../src/base/health-state.js
 import { memberId } from '../../src/base/ids.js'
 import { checkMembers } from '../../src/diagnosis/check-members.js'
 import type { Observation } from '../../src/diagnosis/examination.js'
+import { MemberMetrics } from '../../src/diagnosis/member-metrics.js'
 import { Member, StatusResponse } from '../../src/wire/rpc.js'
 
 const observe = (id: bigint, changes: Partial<Observation> = {}): Observation => ({
@@ -40,4 +41,28 @@ test('--force-new-cluster undoes a wrong member add only if no other voter has e
   const added = observe(3n, { ...SILENT, member: Member.create({ ID: memberId(3n) }) })
   expect(report(observe(1n), added)).toContain('restart m1 once with --force-new-cluster')
   expect(report(observe(1n), observe(2n, SILENT), added)).not.toContain('--force-new-cluster')
+})
+
+test('a permanent learner is not to be promoted, and does not hide an even number of voters', () => {
+  const member = Member.create({ ID: memberId(9n), name: 'm9', isLearner: true })
+  const voters = [1n, 2n, 3n, 4n].map((id) => observe(id))
+  const names = new Map([['permanent-learners', 'm8,m9']])
+  expect(report(...voters, observe(9n, { member }))).toContain('member promote 9')
+  for (const source of [{ flags: names }, { settings: names }]) {
+    const findings = report(...voters, observe(9n, { member, ...source }))
+    expect(findings).not.toContain('promote')
+    expect(findings).toContain('4 voters tolerate no more failures than 3')
+  }
+})
+
+test('the advice to join mentions credentials if the cluster has users', () => {
+  const adviceAt = (revision: number): string => {
+    const metrics = new MemberMetrics(
+      `etcd_server_go_version{server_go_version="node"} 1\netcd_debugging_auth_revision ${revision}`,
+    )
+    const member = Member.create({ ID: memberId(1n), name: 'm1', clientURLs: ['http://m1'] })
+    return report(observe(1n, { member, metrics }), observe(2n, { metrics }), observe(3n, SILENT))
+  }
+  expect(adviceAt(1)).toContain('--join http://m1; it then replaces')
+  expect(adviceAt(4)).toMatch(/--join http:..m1 \(with authentication, also --join-token/)
 })

@@ -103,6 +103,7 @@ function backupValues(backups: BackupConfig | undefined): Values {
 /** The settings that `etcdctl doctor` compares. Reloads CA files and CRLs that have changed. */
 export function comparableSettings(config: ServerConfig, identities: Identities): Setting[] {
   const { client, peer } = identities
+  const { permanentLearners } = config
   const values = {
     'listen-client-urls': urlsText([...config.listenClientUrls, ...config.listenClientHttpUrls]),
     'listen-peer-urls': urlsText(config.listenPeerUrls),
@@ -112,6 +113,7 @@ export function comparableSettings(config: ServerConfig, identities: Identities)
     ...((client ?? peer) && protocolValues(config)),
     ...accessValues(config),
     ...backupValues(config.backups),
+    ...(permanentLearners.length > 0 && { 'permanent-learners': listText(permanentLearners) }),
   }
   return Object.entries(values).map(([name, value]) => ({ name, value: String(value) || NOT_SET }))
 }
