@@ -4,12 +4,14 @@ import { type ClusterId, idToHex, type MemberId } from '../base/ids.js'
 import { exhaustive } from '../base/invariant.js'
 import type { ClusterMember } from '../core/membership/cluster-member.js'
 import type { Log } from '../ports/log.js'
-import { JoinFailure } from './join-failure.js'
+import { JoinFailure, LEARNER_LIMIT } from './join-failure.js'
 import {
   type ClusterView,
   conflictingMembers,
   findUnusedSlot,
   type Joiner,
+  learnerLimitAdvice,
+  mayJoinAsVoter,
   planJoin,
 } from './join-plan.js'
 
@@ -34,7 +36,7 @@ export interface ClusterCalls {
   isAlive(member: ClusterMember): Promise<boolean>
   /** Why the cluster is incompatible with this member; undefined if it is compatible. */
   incompatibility(others: readonly ClusterMember[]): Promise<string | undefined>
-  add(peerUrls: readonly string[]): Promise<MemberSlot>
+  add(peerUrls: readonly string[], isLearner: boolean): Promise<MemberSlot>
   remove(member: ClusterMember): Promise<void>
 }
 
@@ -64,10 +66,10 @@ const peerUrlsOf = (members: readonly ClusterMember[]): readonly string[] =>
   members.flatMap(({ peerUrls }) => peerUrls)
 
 /**
- * Removes the member that this one replaces, if any, and adds this one as a learner. Makes one
- * change at a time, each based on a fresh member list. Rejects with a JoinFailure.
+ * Removes the member that this one replaces, if any, and adds this one, as a learner if possible.
+ * Makes one change at a time, each based on a fresh member list. Rejects with a JoinFailure.
  */
-export async function joinAsLearner(options: JoinOptions): Promise<MemberSlot> {
+export async function joinRunningCluster(options: JoinOptions): Promise<MemberSlot> {
   const joining = new JoinAttempt(options)
   let attempts = 0
   for (;;) {
@@ -129,14 +131,29 @@ class JoinAttempt {
   }
 
   async #add({ members }: RunningCluster): Promise<MemberSlot> {
-    const { joiner, cluster, log, savePeerUrls } = this.#options
+    const { joiner, cluster, savePeerUrls } = this.#options
     const problem = await cluster.incompatibility(members)
     if (problem !== undefined) throw new JoinFailure('refuse', problem)
     const urls = peerUrlsOf(members)
     savePeerUrls(urls)
     this.#savedPeerUrls = urls
-    const slot = await cluster.add(joiner.peerUrls)
-    log.info('joined the cluster as a learner', {
+    try {
+      return await this.#addAs('learner')
+    } catch (error) {
+      if (!(error instanceof JoinFailure) || error.message !== LEARNER_LIMIT) throw error
+    }
+    const blocked = new JoinFailure('wait', `${LEARNER_LIMIT} ${learnerLimitAdvice(members)}`)
+    if (!mayJoinAsVoter(joiner, members)) throw blocked
+    return this.#addAs('voter').catch((error: unknown) => {
+      // Release 2.0.0 accepts an invite only for a learner.
+      throw error instanceof JoinFailure && error.kind === 'refuse' ? blocked : error
+    })
+  }
+
+  async #addAs(role: 'learner' | 'voter'): Promise<MemberSlot> {
+    const { joiner, cluster, log } = this.#options
+    const slot = await cluster.add(joiner.peerUrls, role === 'learner')
+    log.info(`joined the cluster as a ${role}`, {
       'cluster-id': idToHex(slot.clusterId),
       'local-member-id': idToHex(slot.id),
       'peer-urls': joiner.peerUrls,

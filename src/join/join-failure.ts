@@ -48,12 +48,12 @@ const V2_ROOT =
   'v2 authentication is enabled, so joining needs --join-user and --join-password of a v2 user ' +
   'with the role root'
 
+/** The message of the failure when the cluster admits no further learner. */
+export const LEARNER_LIMIT = '--max-learners is reached'
+
 /** Transient errors, reworded to say what the member is waiting for. */
 const TRANSIENT: ReadonlyMap<string, string> = new Map([
-  [
-    errors.TOO_MANY_LEARNERS.message,
-    'another member is joining: the cluster takes one at a time (--max-learners)',
-  ],
+  [errors.TOO_MANY_LEARNERS.message, LEARNER_LIMIT],
   [
     errors.UNHEALTHY_CLUSTER.message,
     'the cluster is settling: not all voters have been connected for long enough',

@@ -1,12 +1,15 @@
 /** Decides the next step of a joining member from the state of the cluster. */
 import { idToHex, type MemberId } from '../base/ids.js'
 import { type ClusterMember, isStarted } from '../core/membership/cluster-member.js'
+import { hasVoterVacancy } from '../core/membership/reconfiguration.js'
 
 /** The joining member, as the others will know it. */
 export interface Joiner {
   readonly name: string
   /** Advertised, sorted. */
   readonly peerUrls: readonly string[]
+  /** Whether `--permanent-learners` names it. */
+  readonly isPermanentLearner?: boolean
 }
 
 /** The cluster at one moment. */
@@ -46,7 +49,25 @@ export function findUnusedSlot(
 ): ClusterMember | undefined {
   const [conflict, ...others] = conflictingMembers(joiner, members)
   if (conflict === undefined || others.length > 0 || isStarted(conflict)) return undefined
-  return conflict.isLearner && hasSameUrls(conflict, joiner) ? conflict : undefined
+  const hasRightRole = conflict.isLearner || !joiner.isPermanentLearner
+  return hasRightRole && hasSameUrls(conflict, joiner) ? conflict : undefined
+}
+
+/**
+ * Whether a joiner that `--max-learners` keeps out joins as a voter. Raising the limit for it is no
+ * option: etcd members apply their own limit, also when they join later and replay the Raft log,
+ * and would skip the addition. A learner without a name is still joining, and is awaited.
+ */
+export const mayJoinAsVoter = (joiner: Joiner, members: readonly ClusterMember[]): boolean =>
+  !joiner.isPermanentLearner && hasVoterVacancy(members) && members.every(isStarted)
+
+/** Says which learners keep a joiner out, and what to do about them. */
+export function learnerLimitAdvice(members: readonly ClusterMember[]): string {
+  const names = members.filter(({ isLearner }) => isLearner).map(nameOrId)
+  return (
+    `(learners: ${names.join(', ') || 'none'}). Unless a learner is about to be promoted, ` +
+    'raise --max-learners on all members, or remove a learner'
+  )
 }
 
 const WITHOUT_QUORUM =
@@ -56,7 +77,7 @@ const WITHOUT_QUORUM =
 /**
  * Plans the next step. `alive` holds the conflicting members that respond, which are never
  * replaced. A lost voter is removed before its successor is added. That does not weaken the quorum:
- * the lost voter was not voting, and the successor is a learner until it has caught up.
+ * the lost voter was not voting, and the successor enlarges the quorum only once it has caught up.
  */
 export function planJoin(
   joiner: Joiner,

@@ -133,10 +133,10 @@ export class NetworkCluster implements ClusterCalls {
     return isCompatible ? undefined : 'incompatible with current running cluster'
   }
 
-  async add(peerURLs: readonly string[]): Promise<MemberSlot> {
+  async add(peerURLs: readonly string[], isLearner: boolean): Promise<MemberSlot> {
     const { header, member, members } = await this.#change(METHODS.memberAdd, {
       peerURLs,
-      isLearner: true,
+      isLearner,
     })
     if (header === undefined || member === undefined)
       throw new JoinFailure('wait', 'the MemberAdd response has no member')

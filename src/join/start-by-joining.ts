@@ -17,7 +17,7 @@ import {
   probeInitialMember,
   probePeerUrl,
 } from './bootstrap-status.js'
-import { joinAsLearner, type MemberSlot } from './join-cluster.js'
+import { joinRunningCluster, type MemberSlot } from './join-cluster.js'
 import { type CredentialKind, JoinFailure } from './join-failure.js'
 import type { JoinPorts } from './join-ports.js'
 import { asPeerUrl, clientTlsFor } from './join-urls.js'
@@ -118,8 +118,8 @@ async function startByJoining(start: JoinContext): Promise<MemberSlot> {
   start.publishBootstrapStatus(JOINER_STATUS_TEXT)
   const cluster = clusterOf(start)
   try {
-    return await joinAsLearner({
-      joiner: { name, peerUrls },
+    return await joinRunningCluster({
+      joiner: { name, peerUrls, isPermanentLearner: config.permanentLearners.includes(name) },
       cluster,
       log,
       sleep: ports.sleep,

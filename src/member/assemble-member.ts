@@ -375,6 +375,7 @@ export function assembleMember(options: MemberOptions): MemberParts {
           leaderCalls,
           log,
           network,
+          settings,
           current,
           runState,
           leadership,

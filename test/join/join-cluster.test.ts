@@ -2,8 +2,9 @@
 // live member. Method: an in-memory cluster with etcd's rules that rejects requests, loses
 // responses, and has half-completed changes.
 import { expect, test } from 'vitest'
-import { ATTEMPTS_MAX, joinAsLearner, type MemberSlot } from '../../src/join/join-cluster.js'
-import { JoinFailure } from '../../src/join/join-failure.js'
+import { ATTEMPTS_MAX, joinRunningCluster, type MemberSlot } from '../../src/join/join-cluster.js'
+import { JoinFailure, LEARNER_LIMIT } from '../../src/join/join-failure.js'
+import type { Joiner } from '../../src/join/join-plan.js'
 import { KeptLog, memberOf, TestCluster, UNSTARTED } from './test-cluster.js'
 
 const JOINER = { name: 'm3', peerUrls: ['http://m3:2380'] }
@@ -16,12 +17,17 @@ interface Run {
 }
 
 /** `onPause` runs during each backoff. */
-function enter(cluster: TestCluster, noted?: readonly string[], onPause?: () => void): Run {
+function enter(
+  cluster: TestCluster,
+  noted?: readonly string[],
+  onPause?: () => void,
+  joiner: Joiner = JOINER,
+): Run {
   const log = new KeptLog()
   const pausesMs: number[] = []
   const notes: (readonly string[])[] = []
-  const entered = joinAsLearner({
-    joiner: JOINER,
+  const entered = joinRunningCluster({
+    joiner,
     cluster,
     savedPeerUrls: noted,
     log,
@@ -99,8 +105,40 @@ test('a join waits while another member is joining, and logs the reason', async 
     cluster.members = [memberOf(1), memberOf(2)]
   })
   await entered
-  expect(log.lines[0]).toBe('waiting to join the cluster: another member is joining')
+  expect(log.lines[0]).toContain('the cluster: --max-learners is reached (learners: m2).')
   expect(cluster.changes).toEqual(['add http://m3:2380'])
+})
+
+const STANDBY = memberOf(9, { isLearner: true })
+
+test.each([
+  false,
+  true,
+])('a permanent learner does not block a replacement; responses are lost: %s', async (isLost) => {
+  const cluster = new TestCluster([memberOf(1), memberOf(2), memberOf(3), STANDBY])
+  cluster.losesAnswers = isLost
+  await enter(cluster).entered
+  expect(cluster.changes).toEqual(['remove 3', 'add voter http://m3:2380'])
+})
+
+test.each([
+  ['it would enlarge the quorum', [memberOf(4), STANDBY], false],
+  ['the learner has not started', [memberOf(9, UNSTARTED)], false],
+  ['it is a permanent learner', [STANDBY], true],
+])('a member does not join as a voter if %s', async (_why, others, isPermanentLearner) => {
+  const cluster = new TestCluster([memberOf(1), memberOf(2), ...others])
+  const { entered } = enter(cluster, undefined, undefined, { ...JOINER, isPermanentLearner })
+  await expect(entered).rejects.toThrow(/\(learners: m?9\).*raise --max-learners on all members/)
+  expect(cluster.changes).toEqual([])
+})
+
+test('if its invite admits no voter, a member waits and names the learner', async () => {
+  const cluster = new TestCluster([memberOf(1), memberOf(2), STANDBY])
+  const denied = new JoinFailure('refuse', 'the members in --join do not accept the invite')
+  cluster.failures.set('add', [new JoinFailure('wait', LEARNER_LIMIT), denied])
+  const { entered, log } = enter(cluster)
+  await entered
+  expect(log.lines[0]).toContain('(learners: m9)')
 })
 
 test('if the MemberAdd response is lost, the added member is adopted', async () => {

@@ -1,7 +1,7 @@
 import { clusterId, type MemberId, memberId } from '../../src/base/ids.js'
 import type { ClusterMember } from '../../src/core/membership/cluster-member.js'
 import type { ClusterCalls, MemberSlot, RunningCluster } from '../../src/join/join-cluster.js'
-import { JoinFailure } from '../../src/join/join-failure.js'
+import { JoinFailure, LEARNER_LIMIT } from '../../src/join/join-failure.js'
 import type { Log, LogFields } from '../../src/ports/log.js'
 
 /** A running member, with `changes` as overrides. */
@@ -53,16 +53,16 @@ export class TestCluster implements ClusterCalls {
     return undefined
   }
 
-  async add(peerUrls: readonly string[]): Promise<MemberSlot> {
+  async add(peerUrls: readonly string[], isLearner: boolean): Promise<MemberSlot> {
     this.#maybeFail('add')
     const isTaken = this.members.some((one) => one.peerUrls.some((url) => peerUrls.includes(url)))
     if (isTaken) throw new JoinFailure('wait', 'the member list changed meanwhile')
-    if (this.members.some(({ isLearner }) => isLearner))
-      throw new JoinFailure('wait', 'another member is joining')
+    if (isLearner && this.members.some((one) => one.isLearner))
+      throw new JoinFailure('wait', LEARNER_LIMIT)
     const id = memberId(BigInt(this.#nextId++))
     const remotes = [...this.members]
-    this.members.push({ id, peerUrls, ...UNSTARTED })
-    this.changes.push(`add ${peerUrls.join(',')}`)
+    this.members.push({ id, peerUrls, ...UNSTARTED, isLearner })
+    this.changes.push(`add ${isLearner ? '' : 'voter '}${peerUrls.join(',')}`)
     if (this.losesAnswers) throw new JoinFailure('wait', 'request timed out')
     return { id, clusterId: clusterId(7n), remotes }
   }

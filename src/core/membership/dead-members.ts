@@ -1,7 +1,7 @@
 /** Decides which dead member the leader removes in favour of its replacement. Pure functions. */
 import { idToHex, type MemberId, memberId } from '../../base/ids.js'
 import type { ClusterMember } from './cluster-member.js'
-import { quorumOf } from './reconfiguration.js'
+import { hasVoterVacancy, quorumOf } from './reconfiguration.js'
 
 /** One member's observation of how long another member has been unreachable. */
 export interface Silence {
@@ -26,6 +26,8 @@ interface ReplacementView {
   readonly members: readonly ClusterMember[]
   /** A member is dead if no other has heard from it for this long. */
   readonly deadAfterMs: number
+  /** The names in `--permanent-learners`. */
+  readonly permanentLearners: readonly string[]
   /** The reports of the leader and of all members that responded. */
   readonly reports: readonly SilenceReport[]
   /** Whether this member has been connected for long enough; true for the leader itself. */
@@ -69,10 +71,11 @@ interface Dead {
  * that member was last heard from, which means that its replacement already votes. One failure
  * therefore never weakens the quorum further. All voters that are not dead must be connected and
  * form a quorum. A dead learner has no vote, and is removed when a joining member is rejected for
- * lack of capacity.
+ * lack of capacity. If permanent learners take up that capacity, the dead voter is removed first,
+ * so that its replacement can join as a voter.
  */
 export function planReplacement(view: ReplacementView): Replacement {
-  const { members, deadAfterMs, reports, isHealthy } = view
+  const { members, deadAfterMs, permanentLearners, reports, isHealthy } = view
   const dead = members
     .flatMap((member): readonly Dead[] => {
       const silence = combineSilences(member.id, reports)
@@ -89,8 +92,13 @@ export function planReplacement(view: ReplacementView): Replacement {
   if (others.length < quorumOf(voters.length) || !others.every(({ id }) => isHealthy(id)))
     return stay('another member is not connected')
   const isJoinWaiting = reports.some((report) => report.isJoinWaiting)
+  const isJoinBlocked =
+    isJoinWaiting &&
+    !hasVoterVacancy(members) &&
+    members.some(({ isLearner }) => isLearner) &&
+    members.every(({ isLearner, name }) => !isLearner || permanentLearners.includes(name))
   const next = dead.find(({ member, silence }) =>
-    member.isLearner ? isJoinWaiting : voters.length > silence.voterCount,
+    member.isLearner ? isJoinWaiting : isJoinBlocked || voters.length > silence.voterCount,
   )
   return next === undefined
     ? stay('no other member has taken its place')

@@ -30,6 +30,13 @@ export function isReadyToAddVotingMember(members: readonly ClusterMember[]): boo
   return (started === 1 && voterCount === 2) || started >= quorumOf(voterCount)
 }
 
+/**
+ * Whether one more voter leaves the quorum size as it is, as after the removal of one of three
+ * voters. Such a member need not catch up as a learner: writes never wait for it.
+ */
+export const hasVoterVacancy = (members: readonly ClusterMember[]): boolean =>
+  votersOf(members).length % 2 === 0
+
 /** Whether the remaining started voters are a quorum of the remaining voters. */
 export function isReadyToRemoveVotingMember(
   members: readonly ClusterMember[],

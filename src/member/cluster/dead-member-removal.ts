@@ -45,7 +45,7 @@ export function connectedReport({
 }
 
 export interface DeadMembersOptions
-  extends Pick<MemberOptions, 'clock' | 'id' | 'leaderCalls' | 'log' | 'network'> {
+  extends Pick<MemberOptions, 'clock' | 'id' | 'leaderCalls' | 'log' | 'network' | 'settings'> {
   readonly current: Pick<CurrentState, 'state'>
   readonly runState: Pick<RunState, 'isStopped'>
   readonly leadership: Pick<Leadership, 'isLeader'>
@@ -168,7 +168,9 @@ export class DeadMembers {
       return sinceMs !== undefined && sinceMs < nowMs - HEALTH_INTERVAL_MS
     }
     const members = state.membership.members()
-    const next = planReplacement({ members, deadAfterMs: this.#deadAfterMs, reports, isHealthy })
+    const deadAfterMs = this.#deadAfterMs
+    const { permanentLearners } = this.#options.settings
+    const next = planReplacement({ members, deadAfterMs, permanentLearners, reports, isHealthy })
     if (next.kind === 'remove') this.#remove(next.member, next.silentMs)
     else {
       this.#explain(next)
@@ -191,7 +193,7 @@ export class DeadMembers {
   #remove(member: ClusterMember, silentMs: number): void {
     const { log, network, removeUnless } = this.#options
     const fields = { ...fieldsOf(member), 'silent-for': goDuration(Math.floor(silentMs)) }
-    log.warn('removing a dead member: another one has taken its place', fields)
+    log.warn('removing a dead member: another one takes its place', fields)
     const isBack = (): boolean => network.activeSinceMs(member.id) !== undefined
     removeUnless(isBack, member.id, (outcome) => {
       this.#isDeciding = false

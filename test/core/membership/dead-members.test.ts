@@ -48,6 +48,7 @@ function decide(
   const decided = planReplacement({
     members: all,
     deadAfterMs: 60_000,
+    permanentLearners: ['m9'],
     reports,
     isHealthy: (one) => !away.includes(Number(one)),
   })
@@ -176,4 +177,15 @@ test('a silence report may list at most 1,000 members', () => {
   const parse = (count: number) =>
     parseSilenceReport(JSON.stringify({ members: Array(count).fill(silence) }))
   expect([parse(1000)?.silences.size, parse(1001)]).toEqual([1, undefined])
+})
+
+test('a dead voter is removed first only if permanent learners keep its replacement out', () => {
+  const decideWith = (all: readonly ClusterMember[], isJoinWaiting = true): string =>
+    decide(all, [3], report({ 3: heard(60_000, 5) }, isJoinWaiting))
+  const stays = 'm3 stays: no other member has taken its place'
+  expect(decideWith([...members(3), member(9, true)])).toBe('remove m3')
+  expect(decideWith([...members(3), member(9, true)], false)).toBe(stays)
+  expect(decideWith([...members(3), member(9, true), member(8, true)])).toBe(stays)
+  expect(decideWith([...members(4), member(9, true)])).toBe(stays)
+  expect(decideWith(members(3))).toBe(stays)
 })

@@ -58,6 +58,7 @@ class World {
     },
     removeUnless: (isBack, id, done) => this.removals.push({ id, isBack, done }),
     current: { state: this.state },
+    settings: { permanentLearners: [] },
   })
   readonly dead = new DeadMembers(this.options, DEAD_AFTER_MS)
 
@@ -110,7 +111,7 @@ test('a dead member is removed once a replacement is a voter', () => {
   world.join(A, B, C, D)
   world.pass(12)
   expect(world.lines.at(-1)).toEqual([
-    'removing a dead member: another one has taken its place',
+    'removing a dead member: another one takes its place',
     expect.objectContaining({ name: 'm3', 'silent-for': expect.stringMatching(/^1m\d+/) }),
   ])
   const [removal, ...others] = world.removals

@@ -635,7 +635,7 @@ export class SimulatedNode implements Host {
       replaceDeadAfterMs: drawn.replaceDeadAfterMs ?? 0,
       leaderPriority: options.leaderPriorities?.[this.place] ?? 0,
       autoPromoteLearners: drawn.autoPromoteLearners ?? false,
-      permanentLearners: [],
+      permanentLearners: drawn.permanentLearners ?? [],
       downgradeCheckMs: 5000,
       renewsAfterApply: false,
       hasPriorityRequests: false,

@@ -68,6 +68,7 @@ export interface SimulationOptions {
     /** Default: dead members stay. */
     readonly replaceDeadAfterMs?: number
     readonly autoPromoteLearners?: boolean
+    readonly permanentLearners?: readonly string[]
   }
   readonly world: WorldOptions
   /** The ways in which the members outside a healthy quorum may be broken; absent = all. */

@@ -9,6 +9,7 @@ import type { Caller } from '../../../core/auth/authorize.js'
 import { type Invite, inviteOf, isExpired, removalUserPrefix } from '../../../core/auth/invite.js'
 import type { ClusterMember } from '../../../core/membership/cluster-member.js'
 import { takesV3Entries } from '../../../core/membership/cluster-version.js'
+import { hasVoterVacancy } from '../../../core/membership/reconfiguration.js'
 import type { CallOrigin } from '../../../ports/rpc.js'
 import { AuthUserAddRequest, AuthUserDeleteRequest } from '../../../wire/rpc.js'
 import type { MembershipOutcome, ProposalOutcome, ServedMember } from '../served-member.js'
@@ -125,7 +126,10 @@ const NOT_ADDED: readonly ErrorCode[] = [
   'UNHEALTHY_CLUSTER',
 ]
 
-/** Consumes the caller's invite and adds a learner. Once consumed, cancellation has no effect. */
+/**
+ * Consumes the caller's invite and adds a learner, or a voter that does not enlarge the quorum.
+ * Once the invite is consumed, cancellation has no effect.
+ */
 export function addInvited(
   { member, log }: Context,
   { username }: Caller,
@@ -134,7 +138,8 @@ export function addInvited(
   origin?: CallOrigin,
 ): void {
   const fail = (code: ErrorCode): void => done({ kind: 'failed', code })
-  const refusal = added.isLearner ? member.members.refusalToAdd(added) : 'PERMISSION_DENIED'
+  const isPermitted = added.isLearner || hasVoterVacancy(member.membership.members())
+  const refusal = isPermitted ? member.members.refusalToAdd(added) : 'PERMISSION_DENIED'
   const user = member.auth.user(username)
   if (refusal !== undefined || user === undefined) {
     fail(refusal ?? 'USER_NOT_FOUND')

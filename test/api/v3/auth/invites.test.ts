@@ -81,6 +81,14 @@ test.each([
   expect(local.member.auth.user(INVITE) !== undefined).toBe(isRestored)
 })
 
+test('an invite adds a voter that does not enlarge the quorum', async () => {
+  const { membership } = local.member
+  const twoVoters = [...membership.members(), ...membership.members()]
+  vi.spyOn(membership, 'members').mockReturnValueOnce(twoVoters)
+  expect(await add('http://m2:2380', INVITE, false)).toBe('done')
+  expect(membership.votingMembers()).toHaveLength(2)
+})
+
 test('an invite grants no other permission', async () => {
   expect(await add('http://m2:2380', INVITE, false)).toBe(DENIED)
   const key = new Uint8Array([97])

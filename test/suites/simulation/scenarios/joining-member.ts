@@ -2,10 +2,10 @@ import type { MembershipOutcome } from '../../../../src/api/v3/served-member.js'
 import type { MemberId } from '../../../../src/base/ids.js'
 import {
   type ClusterCalls,
-  joinAsLearner,
+  joinRunningCluster,
   type RunningCluster,
 } from '../../../../src/join/join-cluster.js'
-import { JoinFailure } from '../../../../src/join/join-failure.js'
+import { JoinFailure, LEARNER_LIMIT } from '../../../../src/join/join-failure.js'
 import { promoteWhenCaughtUp } from '../../../../src/join/promotion.js'
 import type { Member } from '../../../../src/member/member.js'
 import { KeptLog } from '../../../join/test-cluster.js'
@@ -28,6 +28,8 @@ function callsOf({ cluster }: Scenario, own: SimulatedNode): ClusterCalls {
       leader.run(leader.incarnation, () =>
         ask(member, (outcome) => {
           if (outcome.kind === 'changed') resolve()
+          else if (outcome.code === 'TOO_MANY_LEARNERS')
+            reject(new JoinFailure('wait', LEARNER_LIMIT))
           else reject(new JoinFailure('wait', outcome.code))
         }),
       )
@@ -43,10 +45,10 @@ function callsOf({ cluster }: Scenario, own: SimulatedNode): ClusterCalls {
     viewOfPeers: () => view().catch(() => undefined),
     isAlive: async ({ id }) => cluster.nodes.some((node) => node.isUp && node.memberId === id),
     incompatibility: async () => undefined,
-    add: async (peerUrls) => {
+    add: async (peerUrls, isLearner) => {
       let added: ReturnType<Member['members']['newMember']> | undefined
       await change((member, done) => {
-        added = member.members.newMember(peerUrls, true)
+        added = member.members.newMember(peerUrls, isLearner)
         member.members.add(added, done)
       })
       const { clusterId, members } = await view()
@@ -70,7 +72,7 @@ export async function startLearner(scenario: Scenario, node: SimulatedNode): Pro
   const log = new KeptLog()
   const place = await scenario.settle(
     'a place',
-    joinAsLearner({
+    joinRunningCluster({
       joiner: { name: node.name, peerUrls: node.peerUrls },
       log,
       sleep,
