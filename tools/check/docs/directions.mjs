@@ -39,7 +39,7 @@ function checkKeys(object, known) {
 }
 
 function hostsIn(text) {
-  const hosts = /\beach member\b/.test(text) ? MEMBERS : text.match(/\b(m[123]|admin)\b/g)
+  const hosts = /\beach member\b/.test(text) ? MEMBERS : text.match(/\b(m[123]|s1|admin)\b/g)
   if (hosts === null) throw new Error(`"${text}" names no host`)
   return hosts
 }

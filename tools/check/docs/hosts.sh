@@ -1,13 +1,13 @@
 #!/usr/bin/env bash
-# Creates the hosts of the runbooks: m1, m2, m3 and admin. Each has its own network namespace, and a layer over this machine's
-# file system that takes all changes. Prints `ready`, and exits when its standard input closes.
+# Creates the hosts of the runbooks: m1, m2, m3, s1 and admin. Each has its own network namespace, and a layer over this
+# machine's file system that takes all changes. Prints `ready`, and exits when its standard input closes.
 # Run it as the first process of new mount, network and PID namespaces, so that nothing outlives it.
 # Usage: hosts.sh DIRECTORY CHECKOUT NODE, where DIRECTORY is empty and CHECKOUT is built.
 set -euo pipefail
 directory=$1 checkout=$2 node=$3
 [ "$$" -eq 1 ]
 umask 022
-declare -A addresses=([m1]=10.0.0.1 [m2]=10.0.0.2 [m3]=10.0.0.3 [admin]=10.0.0.9)
+declare -A addresses=([m1]=10.0.0.1 [m2]=10.0.0.2 [m3]=10.0.0.3 [s1]=10.0.0.4 [admin]=10.0.0.9)
 
 mount -t tmpfs tmpfs "$directory"
 mount -t tmpfs tmpfs /run
