@@ -1,6 +1,7 @@
 import { goDuration } from '../base/format/go-duration.js'
 import type { StartupState } from '../base/health-state.js'
 import type { MemberId } from '../base/ids.js'
+import type { ClientThrottle } from '../wire/overviewpb.js'
 import type { AlarmMember, Member, StatusResponse } from '../wire/rpc.js'
 import type { MemberMetrics } from './member-metrics.js'
 
@@ -62,6 +63,9 @@ export interface OtherCluster {
   readonly members: readonly Pick<Observation, 'name' | 'endpoint'>[]
 }
 
+/** The throttles of one member. */
+export type MemberThrottles = Readonly<{ name: string; throttles: readonly ClientThrottle[] }>
+
 /** A cluster at one moment. */
 export interface Examination {
   readonly observations: readonly Observation[]
@@ -79,6 +83,8 @@ export interface Examination {
   readonly otherClusters?: readonly OtherCluster[]
   /** When the client certificate that was used for the examination expires. */
   readonly clientCertificateEndMs?: number | undefined
+  /** Those of the members that have any, if the caller may list them. */
+  readonly throttles?: readonly MemberThrottles[]
   /** What could not be checked and why, as full sentences. */
   readonly unseen: readonly string[]
   readonly nowMs: number

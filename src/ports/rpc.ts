@@ -3,6 +3,7 @@
  * receive. Handlers know nothing of HTTP/2, and the server knows nothing of etcd. Types only.
  */
 import type { Part } from '../base/bytes/buffer-pool.js'
+import type { ErrorCode } from '../base/errors.js'
 import type { Codec } from '../wire/codec.js'
 
 /** gRPC status codes by number (grpc.io/docs/guides/status-codes). */
@@ -29,6 +30,10 @@ export interface CallAttribution {
   identify(user: string, isWrite: boolean): void
   /** Counts the call as this stream until it ends. Call it at most once. */
   addStream(stream: OpenStream): void
+  /** Whether an operator has throttled any client. */
+  readonly hasThrottles: boolean
+  /** Whether a throttle applies to this client's host, or to its identified user. */
+  readonly isThrottled: boolean
 }
 
 /** Information about a call, available to every handler. Metadata is decoded on first use. */
@@ -61,6 +66,8 @@ export interface CallContext {
    * listener.
    */
   onCancel(listener: () => void): void
+  /** Waits for the client's throttle, with a request of `bytes`. A finished call skips `done`. */
+  waitForThrottle?(bytes: number, done: (failure: ErrorCode | undefined) => void): void
 }
 
 /**

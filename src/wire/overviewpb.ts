@@ -153,6 +153,15 @@ export const Client = define('overviewpb.Client', {
 })
 export type Client = Decoded<typeof Client>
 
+export const ClientThrottle = define('overviewpb.ClientThrottle', {
+  user: string(1),
+  host: string(2),
+  callsPerSecond: uint32(3),
+  leftMs: counter(4),
+  waitingCalls: uint32(5),
+})
+export type ClientThrottle = Decoded<typeof ClientThrottle>
+
 export const ClientsResponse = define('overviewpb.ClientsResponse', {
   outcome: enumeration(1, OUTCOMES),
   /** The busiest first. */
@@ -162,8 +171,27 @@ export const ClientsResponse = define('overviewpb.ClientsResponse', {
   /** Every client that was seen less than this long ago is listed. */
   completeMs: counter(4),
   dropped: counter(5),
+  throttles: repeated(message(6, () => ClientThrottle)),
 })
 export type ClientsResponse = Decoded<typeof ClientsResponse>
+
+export const ThrottleRequest = define('overviewpb.ThrottleRequest', {
+  memberId: id<MemberId>(1),
+  user: string(2),
+  host: string(3),
+  callsPerSecond: uint32(4),
+  /** 0 lifts the throttle. */
+  durationMs: counter(5),
+})
+export type ThrottleRequest = Decoded<typeof ThrottleRequest>
+
+export const ThrottleResponse = define('overviewpb.ThrottleResponse', {
+  outcome: enumeration(1, OUTCOMES),
+  throttles: repeated(message(2, () => ClientThrottle)),
+  /** Whether the member has seen the client or, when lifting, had throttled it. */
+  matched: bool(3),
+})
+export type ThrottleResponse = Decoded<typeof ThrottleResponse>
 
 export const SettingsRequest = define('overviewpb.SettingsRequest', {
   /** 0 = the member that receives the request. */

@@ -71,6 +71,7 @@ const SERVICES: Readonly<Record<string, Readonly<Record<string, string>>>> = {
     'overview/metrics': 'Metrics',
     'overview/clients': 'Clients',
     'overview/settings': 'Settings',
+    'overview/throttle': 'Throttle',
   },
 }
 

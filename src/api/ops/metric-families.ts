@@ -84,6 +84,7 @@ export const FAMILIES = {
   etcd_server_client_threads_automatic: gauge(
     'Client threads that --client-threads=-1 would start with these cores and limits.',
   ),
+  etcd_server_client_throttles: gauge('Users and hosts that are throttled.'),
   etcd_server_main_thread_utilization: gauge(
     'Fraction of the last 30 seconds in which the main thread was busy. 0 right after a start.',
   ),

@@ -9,6 +9,7 @@ import type { CallContext, RequestListener } from '../../ports/rpc.js'
 import type { Codec } from '../../wire/codec.js'
 import type { Caller } from './access.js'
 import type { ServiceContext } from './service-context.js'
+import { isThrottled, throttledListener } from './throttled-calls.js'
 import { isWriteCall, type WriteKind, writeKindOf } from './write-calls.js'
 
 /** Whether a learner serves the method. */
@@ -31,35 +32,45 @@ export const checkedMethod = (
 
 /**
  * Checks a call with a single request. Returns the caller, or the error that rejects the call. If
- * `mayBeNewToken` holds for the error, the call should be checked again later.
+ * the result is undefined, the call must wait in `recheckLater`.
  */
 export function checkCall(
   context: ServiceContext,
   method: CheckedMethod,
   call: CallContext,
   request: unknown,
-): Caller | ErrorCode {
-  return admit(context, method, call) ?? callerOf(context, method, call, request)
+): Caller | ErrorCode | undefined {
+  const caller = admit(context, method, call) ?? callerOf(context, method, call, request)
+  const hasThrottles = call.meter?.hasThrottles === true
+  if (hasThrottles && isThrottled(call, method.path, request)) return undefined
+  // A token that another member has just issued may be that of a throttled user.
+  const needsUser = caller === 'INVALID_AUTH_TOKEN' || (hasThrottles && caller === ANONYMOUS)
+  return needsUser && context.access.isTokenAhead(call) ? undefined : caller
 }
 
-/** Whether the call was rejected for a token that this member may not have applied yet. */
-export const mayBeNewToken = (
-  { access }: ServiceContext,
-  call: CallContext,
-  refusal: string,
-): boolean => refusal === 'INVALID_AUTH_TOKEN' && access.isTokenAhead(call)
-
-/** Checks the caller again once this member has caught up. `request` must stay valid until then. */
-export function recheckWhenCaughtUp(
+/**
+ * Checks the caller again once this member knows its token, and its throttle lets it pass. Even a
+ * call that is rejected waits, so that a retry loop slows down. `request` must stay valid.
+ */
+export function recheckLater(
   context: ServiceContext,
   method: CheckedMethod,
   call: CallContext,
-  { request, settle }: { request: unknown; settle: (caller: Caller | ErrorCode) => void },
+  later: { request: unknown; bytes: number; settle: (caller: Caller | ErrorCode) => void },
 ): void {
-  context.member.linearize((failure) => {
+  const { request, bytes, settle } = later
+  const check = (): Caller | ErrorCode =>
+    stateRefusal(context, method, call) ?? callerOf(context, method, call, request)
+  const onCaughtUp = (failure: ErrorCode | undefined): void => {
     // Skip the handler of a cancelled call: it would never get the cancellation event.
-    if (!call.isCancelled) settle(failure ?? callerOf(context, method, call, request))
-  })
+    if (call.isCancelled) return
+    const caller = failure ?? check()
+    if (!isThrottled(call, method.path, request)) settle(caller)
+    else call.waitForThrottle?.(bytes, (refusal) => settle(refusal ?? check()))
+  }
+  if (context.member.isServing && context.access.isTokenAhead(call))
+    context.member.linearize(onCaughtUp)
+  else onCaughtUp(undefined)
 }
 
 /**
@@ -101,8 +112,11 @@ export function checkStreamCall<Request>(
   context: ServiceContext,
   method: CheckedMethod,
   call: CallContext,
-  { codec, open }: OpenedStream<Request>,
+  stream: OpenedStream<Request>,
 ): RequestListener<Request> {
+  const { codec } = stream
+  const open = (refusal: ErrorCode | undefined): RequestListener<Request> =>
+    throttledListener(call, { path: method.path, codec }, stream.open(refusal))
   const refusal = admit(context, method, call)
   const authorize = (): ErrorCode | undefined => {
     const caller = callerOf(context, method, call, undefined)
@@ -144,13 +158,23 @@ export function checkStreamCall<Request>(
 
 /** Whether this member can serve the call now. Also counts it by client API version. */
 function admit(
-  { member, clientRequests }: ServiceContext,
-  { type, learnerRule }: CheckedMethod,
+  context: ServiceContext,
+  method: CheckedMethod,
+  call: CallContext,
+): ErrorCode | undefined {
+  const refusal = stateRefusal(context, method, call)
+  if (refusal === undefined || refusal === 'NO_LEADER')
+    context.clientRequests.add(method.type, call)
+  return refusal
+}
+
+function stateRefusal(
+  { member }: ServiceContext,
+  { learnerRule }: CheckedMethod,
   call: CallContext,
 ): ErrorCode | undefined {
   if (!member.isServing) return 'STOPPED'
   if (learnerRule === 'refused-on-learner' && member.isLearner) return 'LEARNER_RPC_NOT_SUPPORTED'
-  clientRequests.add(type, call)
   if (member.leaderId === 0n && call.metadata('hasleader') === 'true') return 'NO_LEADER'
   return undefined
 }

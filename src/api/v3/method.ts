@@ -21,8 +21,7 @@ import {
   checkedMethod,
   checkStreamCall,
   type LearnerRule,
-  mayBeNewToken,
-  recheckWhenCaughtUp,
+  recheckLater,
 } from './call-checks.js'
 import { failureOf, failureOfProposal, failureWithoutEffect } from './failures.js'
 import type { ProposalOutcome } from './served-member.js'
@@ -58,10 +57,6 @@ export function replyWithOutcome<Init extends object>(
     else call.fail(failureOfProposal(call, outcome))
   }
 }
-
-/** A deep copy that shares no bytes with the transport's buffers. */
-const copyOf = <Request>(codec: Codec<Request, unknown>, request: Request): Request =>
-  codec.decode(codec.encode(request))
 
 /**
  * etcd 3.7 cannot decode such a request, so its members would panic on a Raft entry that holds one.
@@ -107,13 +102,13 @@ export function unary<Request, Response>(
 ): RpcMethod {
   const checked = checkedMethod(path, 'unary', learnerRule)
   const hasInvalidString = path === LOGIN_PATH ? undefined : invalidStringCheck(codecs.request)
-  const retryWhenCaughtUp = (call: UnaryCall<Response>, encoded: Uint8Array): void => {
+  const handleLater = (call: UnaryCall<Response>, encoded: Uint8Array): void => {
     const request = codecs.request.decode(encoded)
     const settle = (caller: Caller | ErrorCode): void => {
       if (typeof caller === 'string') call.fail(failureWithoutEffect(call, caller))
       else handle(request, call, encoded, caller)
     }
-    recheckWhenCaughtUp(context, checked, call, { request, settle })
+    recheckLater(context, checked, call, { request, bytes: encoded.length, settle })
   }
   return {
     kind: 'unary',
@@ -129,8 +124,8 @@ export function unary<Request, Response>(
         return
       }
       const caller = checkCall(context, checked, call, request)
-      if (typeof caller !== 'string') handle(request, call, bytes, caller)
-      else if (mayBeNewToken(context, call, caller)) retryWhenCaughtUp(call, bytes.slice())
+      if (typeof caller === 'object') handle(request, call, bytes, caller)
+      else if (caller === undefined) handleLater(call, new Uint8Array(bytes))
       else call.fail(failureWithoutEffect(call, caller))
     },
   } as RpcMethod
@@ -201,12 +196,14 @@ export function serverStream<Request, Response>(
     response: codecs.response,
     handle: (request: Request, call: StreamCall<Response>): void => {
       const caller = checkCall(context, checked, call, request)
-      if (typeof caller !== 'string') handle(request, call)
-      else if (mayBeNewToken(context, call, caller)) {
-        const copy = copyOf(codecs.request, request)
+      if (typeof caller === 'object') handle(request, call)
+      else if (caller === undefined) {
+        // The copy shares no bytes with the transport's buffers.
+        const encoded = codecs.request.encode(request)
+        const copy = codecs.request.decode(encoded)
         const settle = (again: Caller | ErrorCode): void =>
           typeof again === 'string' ? call.fail(failureOf(again)) : handle(copy, call)
-        recheckWhenCaughtUp(context, checked, call, { request: copy, settle })
+        recheckLater(context, checked, call, { request: copy, bytes: encoded.length, settle })
       } else call.fail(failureOf(caller))
     },
   } as RpcMethod

@@ -1,6 +1,7 @@
 import type { CallAttribution, CallContext, OpenStream } from '../../ports/rpc.js'
 import type { ClientConnection } from './client-connection.js'
 import type { ClientRecord } from './client-record.js'
+import type { ThrottledCall } from './client-throttles.js'
 
 /** Counts one gRPC or gateway call for its client. Each request of a stream counts as a call. */
 export class CallMeter implements CallAttribution {
@@ -30,6 +31,20 @@ export class CallMeter implements CallAttribution {
     if (this.#isFinished) return
     this.#stream = stream
     this.#client.addStream(stream)
+  }
+
+  get hasThrottles(): boolean {
+    return this.#connection.throttles.count > 0
+  }
+
+  get isThrottled(): boolean {
+    const connection = this.#connection
+    return connection.throttles.find(connection.host, this.#user ?? '') !== undefined
+  }
+
+  waitForThrottle(call: Omit<ThrottledCall, 'connection' | 'user'>): void {
+    const connection = this.#connection
+    connection.throttles.wait({ ...call, connection, user: this.#user ?? '' })
   }
 
   addRequestBytes(bytes: number): void {

@@ -3,6 +3,7 @@ import { joinHostPort } from '../../base/net/host-port.js'
 import { unmapIpv4 } from '../../base/net/unmap-ipv4.js'
 import type { ClientCertificate } from '../../wire/overviewpb.js'
 import type { ClientIdentity, ClientRecord, RecordOwner } from './client-record.js'
+import type { ClientThrottles } from './client-throttles.js'
 
 /** A proxy sends the calls of many users on one connection. At this limit all are released. */
 const USERS_MAX = 8
@@ -24,6 +25,7 @@ export type CountingSocket = Duplex & Readonly<{ bytesRead: number; bytesWritten
 
 /** The table of a connection. */
 export interface ConnectionOwner extends RecordOwner {
+  readonly throttles: ClientThrottles
   /** The record of a client that is seen now. It is created if necessary. */
   recordOf(identity: ClientIdentity, address: string): ClientRecord
   onClosed(connection: ClientConnection): void
@@ -48,11 +50,12 @@ export function connectionOf(socket: object): ClientConnection | undefined {
  */
 export class ClientConnection {
   readonly address: string
+  readonly host: string
+  readonly throttles: ClientThrottles
   readonly openedMs: number
   /** Calls since the connection was opened. */
   calls = 0
   readonly #owner: ConnectionOwner
-  readonly #host: string
   readonly #certificate: ClientCertificate | undefined
   #library: string | undefined
   /** The user of the latest call, and its record. */
@@ -71,8 +74,9 @@ export class ClientConnection {
   constructor(owner: ConnectionOwner, origin: ConnectionOrigin, nowMs: number) {
     const { remoteAddress, remotePort = 0 } = origin
     this.#owner = owner
-    this.#host = remoteAddress === undefined ? NO_ADDRESS : unmapIpv4(remoteAddress)
-    this.address = remoteAddress === undefined ? NO_ADDRESS : joinHostPort(this.#host, remotePort)
+    this.throttles = owner.throttles
+    this.host = remoteAddress === undefined ? NO_ADDRESS : unmapIpv4(remoteAddress)
+    this.address = remoteAddress === undefined ? NO_ADDRESS : joinHostPort(this.host, remotePort)
     this.#certificate = origin.certificate
     this.openedMs = nowMs
   }
@@ -164,7 +168,7 @@ export class ClientConnection {
   #findRecord(name: string): ClientRecord {
     const user = name.slice(0, USER_LENGTH_MAX)
     const library = this.#library ?? ''
-    const identity = { host: this.#host, user, library, certificate: this.#certificate }
+    const identity = { host: this.host, user, library, certificate: this.#certificate }
     return this.#owner.recordOf(identity, this.address)
   }
 

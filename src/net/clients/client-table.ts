@@ -1,11 +1,17 @@
 import { loadOf } from '../../base/client-traffic.js'
-import type { Client, ClientsResponse } from '../../wire/overviewpb.js'
+import type {
+  Client,
+  ClientsResponse,
+  ThrottleRequest,
+  ThrottleResponse,
+} from '../../wire/overviewpb.js'
 import {
   ClientConnection,
   type ConnectionOrigin,
   type ConnectionOwner,
 } from './client-connection.js'
 import { type ClientIdentity, ClientRecord } from './client-record.js'
+import { ClientThrottles } from './client-throttles.js'
 
 /** Rates cover one to two of these intervals, ms. */
 export const CLIENT_SAMPLE_INTERVAL_MS = 5000
@@ -26,6 +32,7 @@ interface Presence {
  * The memory of the former is proportional to their connections and streams, which have limits.
  */
 export class ClientTable implements ConnectionOwner {
+  readonly throttles: ClientThrottles
   readonly #nowMs: () => number
   readonly #records = new Map<string, ClientRecord>()
   /** Both are ordered from the oldest to the newest. */
@@ -41,6 +48,7 @@ export class ClientTable implements ConnectionOwner {
   /** `nowMs` is a monotonic clock. */
   constructor(nowMs: () => number) {
     this.#nowMs = nowMs
+    this.throttles = new ClientThrottles(nowMs)
     this.#completeSinceMs = nowMs()
     this.#olderMs = this.#completeSinceMs
     this.#newerMs = this.#completeSinceMs
@@ -101,7 +109,19 @@ export class ClientTable implements ConnectionOwner {
       windowMs: Math.ceil(nowMs - this.#olderMs),
       completeMs: omitted.reduce((least, { goneMs }) => Math.min(least, goneMs), rememberedMs),
       dropped: this.#evictedCount + omitted.length,
+      throttles: this.throttles.list(),
     }
+  }
+
+  /** Sets or lifts a throttle. Undefined if there are too many. Linear in the clients. */
+  throttle(request: ThrottleRequest): ThrottleResponse | undefined {
+    const { throttles } = this
+    const seen = Array.from(this.#records.values(), ({ identity }) => identity)
+    const matched = (request.durationMs === 0 ? throttles.list() : seen).some(({ user, host }) =>
+      request.user === '' ? host === request.host : user === request.user,
+    )
+    if (!throttles.set(request)) return undefined
+    return { outcome: 'ANSWERED', throttles: throttles.list(), matched }
   }
 
   // Called by connections and records.

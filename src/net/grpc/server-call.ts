@@ -1,4 +1,6 @@
 import type { Part } from '../../base/bytes/buffer-pool.js'
+import { isCallerGone } from '../../base/caller-gone.js'
+import type { ErrorCode } from '../../base/errors.js'
 import { InvariantViolation } from '../../base/invariant.js'
 import type {
   ChunkedResponse,
@@ -115,6 +117,14 @@ export abstract class ServerCall implements DeadlineEntry, UnaryCall<unknown>, S
 
   onDrain(listener: () => void): void {
     this.#drainListener = listener
+  }
+
+  waitForThrottle(bytes: number, done: (failure: ErrorCode | undefined) => void): void {
+    this.meter?.waitForThrottle({
+      bytes,
+      isGone: () => this.#isFinished || isCallerGone(this),
+      done: (failure) => this.#notify(this.#isFinished ? undefined : () => done(failure)),
+    })
   }
 
   reply(response: unknown): void {

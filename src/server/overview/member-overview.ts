@@ -12,6 +12,7 @@ import {
   sampleRevision,
 } from '../../api/v3/overview/revision-history.js'
 import type { SlowestRequests } from '../../api/v3/overview/slowest-requests.js'
+import { goDuration } from '../../base/format/go-duration.js'
 import type { MemberId } from '../../base/ids.js'
 import type { Member } from '../../member/member.js'
 import { CLIENT_SAMPLE_INTERVAL_MS, type ClientTable } from '../../net/clients/client-table.js'
@@ -20,6 +21,7 @@ import { parseDialUrl } from '../../net/peer/http/dial-url.js'
 import { callPeer } from '../../net/peer/http/peer-request.js'
 import type { PeerTransport } from '../../net/peer/peer-transport.js'
 import type { Clock } from '../../ports/clock.js'
+import type { Log } from '../../ports/log.js'
 import {
   ClientsResponse,
   HistoryResponse,
@@ -29,6 +31,8 @@ import {
   type Setting,
   SettingsResponse,
   SlowRequestsResponse,
+  ThrottleRequest,
+  ThrottleResponse,
 } from '../../wire/overviewpb.js'
 import type { ServerTimers } from '../lifecycle/server-timers.js'
 import { ChartSampler } from './chart-sampler.js'
@@ -37,8 +41,12 @@ import { ChartSampler } from './chart-sampler.js'
 const PEER_PATH = '/members/overview/'
 /** The limit of a list of clients is part of the path, as in `clients/200`. */
 const CLIENTS_PART = /^clients\/(\d{1,10})$/
+/** The only part that changes a member. It needs a PUT, which no foreign web page can send. */
+const THROTTLE_PATH = `${PEER_PATH}throttle/`
 /** The largest response lists 10,000 clients with the longest names, about 10 MB. */
 const RESPONSE_BYTES_MAX = 16 * 1024 * 1024
+
+const methodOf = (path: string): 'GET' | 'PUT' => (path.startsWith(THROTTLE_PATH) ? 'PUT' : 'GET')
 
 /**
  * What a caller of the peer port may read. `open-metrics` is what `/metrics` shows without a login:
@@ -51,6 +59,7 @@ interface MemberOverviewOptions {
   readonly transport: PeerTransport
   readonly metrics: Metrics
   readonly clock: Clock
+  readonly log: Log
   readonly timers: ServerTimers
   /** The slowest requests, as recorded by the member. */
   readonly slowRequests: SlowestRequests
@@ -100,6 +109,16 @@ export class MemberOverview implements OverviewSource {
     return this.#options.clients.list(limit)
   }
 
+  throttle(request: ThrottleRequest): ThrottleResponse | undefined {
+    const { clients, log } = this.#options
+    const { user, host, callsPerSecond, durationMs } = request
+    const response = clients.throttle(request)
+    const limit = { 'calls-per-second': callsPerSecond, duration: goDuration(durationMs) }
+    if (response && durationMs > 0) log.warn('throttled a client', { user, host, ...limit })
+    else if (response?.matched) log.info('lifted the throttle of a client', { user, host })
+    return response
+  }
+
   settings(): readonly Setting[] {
     return this.#options.settings()
   }
@@ -114,8 +133,15 @@ export class MemberOverview implements OverviewSource {
   async respondToPeer(
     path: string,
     scope: OverviewScope,
+    method = 'GET',
   ): Promise<Uint8Array | 'refused' | undefined> {
-    if (!path.startsWith(PEER_PATH)) return undefined
+    if (!path.startsWith(PEER_PATH) || method !== methodOf(path)) return undefined
+    if (method === 'PUT') {
+      if (scope !== 'all') return 'refused'
+      const request = ThrottleRequest.decode(Buffer.from(path.slice(THROTTLE_PATH.length), 'hex'))
+      const response = request.memberId === this.#options.member.id && this.throttle(request)
+      return response ? ThrottleResponse.encode(response) : 'refused'
+    }
     const part = path.slice(PEER_PATH.length)
     const encodeForRoot = this.#rootPartEncoder(part)
     if (encodeForRoot !== undefined) return scope === 'all' ? encodeForRoot() : 'refused'
@@ -160,7 +186,8 @@ export class MemberOverview implements OverviewSource {
       try {
         const { status, body } = await callPeer({
           url: parseDialUrl(url),
-          method: 'GET',
+          method: methodOf(path),
+          isIdempotent: true,
           path,
           agent: calls,
           timeoutMs: calls.timeoutMs,

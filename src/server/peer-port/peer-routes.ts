@@ -197,7 +197,7 @@ export class PeerRoutes {
   }
 
   async #overviewResponse(path: string, request: IncomingMessage): Promise<RouteResponse> {
-    const body = request.method === 'GET' ? await this.#options.overview(path, request) : undefined
+    const body = await this.#options.overview(path, request)
     if (body === undefined) return text(404, '404 page not found')
     if (body === 'refused') return text(403, 'Forbidden')
     return { status: 200, type: 'application/protobuf', body, hasClusterHeaders: true }

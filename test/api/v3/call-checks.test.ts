@@ -7,6 +7,8 @@ import type { Access } from '../../../src/api/v3/access.js'
 import { ClientVersionCounts } from '../../../src/api/v3/client-version-counts.js'
 import { bidiStream, type ServiceContext, serverStream, unary } from '../../../src/api/v3/method.js'
 import type { ErrorCode } from '../../../src/base/errors.js'
+import { ClientTable } from '../../../src/net/clients/client-table.js'
+import { WAITING_CALLS_MAX } from '../../../src/net/clients/client-throttles.js'
 import { MemoryChannel } from '../../../src/net/grpc/memory-channel.js'
 import { StatusRequest, StatusResponse } from '../../../src/wire/rpc.js'
 import { called } from './local-member.js'
@@ -25,6 +27,10 @@ async function pass(
     isAhead?: boolean
     /** The client cancels at once. */
     isLeft?: boolean
+    /** The method authorizes in its handler, and the caller is blocked until the call waits. */
+    isBlocked?: boolean
+    /** Default: 1. */
+    requestCount?: number
   } = {},
 ): Promise<string[]> {
   const story: string[] = []
@@ -37,7 +43,7 @@ async function pass(
     },
     authorize: ({ username }, path) => {
       story.push(`authorize ${username} ${path.slice(path.lastIndexOf('/') + 1)}`)
-      return username === '' ? 'USER_EMPTY' : refusing.authorization
+      return username === '' && refusing.isBlocked !== true ? 'USER_EMPTY' : refusing.authorization
     },
     isTokenAhead: () => refusing.isAhead === true && !isInStep,
   }
@@ -77,11 +83,20 @@ async function pass(
     handled: (_method: unknown, status: number) => story.push(`measured ${status}`),
   }
   const channel = new MemoryChannel({ methods, observer })
+  const clients = new ClientTable(() => 0)
+  const block = { user: 'ann', host: '', callsPerSecond: 0, durationMs: 1 }
+  if (refusing.isBlocked === true) clients.throttles.set(block)
   const stream = channel.stream(called(`Test/${kind}`, StatusRequest, StatusResponse), {
     metadata: { token: 't' },
+    connection: clients.connect({}),
   })
-  await stream.send({})
+  for (let at = 0; at < (refusing.requestCount ?? 1); at++) await stream.send({})
   await stream.end()
+  if (refusing.isBlocked === true) {
+    await setImmediatePassed()
+    story.push(`${clients.throttles.list()[0]?.waitingCalls} waiting`)
+    clients.throttles.set({ ...block, durationMs: 0 })
+  }
   if (refusing.isLeft === true) stream.cancel()
   try {
     for await (const _response of stream.responses);
@@ -127,6 +142,24 @@ test.each(OF_ONE_REQUEST)('%s: a call that fails a check is not handled', async 
     'measured 7',
     'etcdserver: permission denied',
   ])
+})
+
+test.each(
+  OF_ONE_REQUEST,
+)('%s: a new token does not evade the throttle of its user', async (kind) => {
+  expect((await pass(kind, { isAhead: true, isBlocked: true })).slice(-5)).toEqual([
+    '1 waiting',
+    'authenticate t',
+    `authorize ann ${kind}`,
+    'handled',
+    'measured 0',
+  ])
+})
+
+test('a throttled stream ends after its waiting requests, or fails if it has too many', async () => {
+  expect((await pass('Chat', { isBlocked: true })).slice(-2)).toEqual(['1 waiting', 'measured 0'])
+  const flooded = await pass('Chat', { isBlocked: true, requestCount: WAITING_CALLS_MAX + 1 })
+  expect(flooded.at(-1)).toBe('etcdserver: too many requests')
 })
 
 test('a call with a token just issued by another member waits until this member has caught up', async () => {

@@ -42,7 +42,7 @@ const GRPC: Readonly<Record<string, Readonly<{ denied?: string; open?: string }>
   'v3lockpb.Lock': { denied: 'Lock Unlock' },
   'v3electionpb.Election': { denied: 'Campaign Proclaim Leader Observe Resign' },
   'overviewpb.Overview': {
-    denied: 'Clients History Metrics Revisions Settings Space SlowRequests',
+    denied: 'Clients History Metrics Revisions Settings Space SlowRequests Throttle',
   },
   'capturepb.Capture': { denied: 'Calls' },
   'grpc.health.v1.Health': { open: 'Check List Watch' },
@@ -110,7 +110,9 @@ const PEER_PORT: readonly Row[] = [
   },
   {
     route: '/members/overview/',
-    paths: ['slow-requests', 'clients/0', 'settings'].map((part) => `/members/overview/${part}`),
+    paths: ['slow-requests', 'clients/0', 'settings', 'throttle/00'].map(
+      (part) => `/members/overview/${part}`,
+    ),
     open: [],
   },
 ]

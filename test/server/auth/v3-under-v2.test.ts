@@ -39,7 +39,7 @@ afterEach(async () => {
   rmSync(directory, { recursive: true, force: true })
 })
 
-test('changes of members and v3 users need a v2 root user', async () => {
+test('changes of members, throttles and v3 users need a v2 root user', async () => {
   const expectGuarded = async (command: string): Promise<string> => {
     for (const user of ['', 'ann:v2'])
       expect(await ctl(user, command), command).toMatchObject(DENIED)
@@ -51,6 +51,8 @@ test('changes of members and v3 users need a v2 root user', async () => {
   const id = /Member +(\w+) added/.exec(added)?.[1]
   await expectGuarded(`member update ${id} --peer-urls=http://127.0.0.1:2`)
   await expectGuarded(`member remove ${id}`)
+  await expectGuarded('clients throttle host 127.0.0.1 --calls-per-second=1000')
+  await expectGuarded('clients unthrottle host 127.0.0.1')
   await expectGuarded('user add ops --no-password')
   await expectGuarded('user add root --new-user-password=v3')
   await expectGuarded('user grant-role root root')

@@ -46,11 +46,15 @@ function rangeWithin(request: object): KeyRequest {
   return leader ?? perm ?? request
 }
 
-/** The user names, role names, URLs, and lease and member ids (in hex) of a request. */
+/** The names, URLs, lease and member ids (in hex), and throttle settings of a request. */
 export function auditedNames(request: unknown): readonly string[] {
   if (typeof request !== 'object' || request === null) return []
   const fields: Readonly<Record<string, unknown>> = { ...request }
-  const { name, user, role, peerURLs, ID, targetID } = fields
+  const { name, user, role, peerURLs, ID, targetID, host, callsPerSecond, durationMs } = fields
+  if (callsPerSecond !== undefined) {
+    const limit = durationMs === 0 ? 'lift' : `${callsPerSecond} calls/s for ${durationMs} ms`
+    return [String(user || host).slice(0, NAME_LENGTH_MAX), limit]
+  }
   const names: string[] = []
   for (const one of [name, user, role, peerURLs, ID, targetID].flat().slice(0, KEYS_MAX)) {
     if (typeof one === 'string' && one !== '') names.push(one.slice(0, NAME_LENGTH_MAX))

@@ -37,6 +37,7 @@ const EXTENSIONS: Readonly<Record<string, GuardedRequest>> = {
   '/overviewpb.Overview/Revisions': ANY_USER,
   '/overviewpb.Overview/Settings': ANY_ADMIN,
   '/overviewpb.Overview/SlowRequests': ANY_ADMIN,
+  '/overviewpb.Overview/Throttle': ANY_ADMIN,
 }
 
 /** The permission to check before the handler runs; `undefined` if there is none. */

@@ -30,7 +30,7 @@ const GUARDED = new Set(
     'Auth/UserChangePassword',
     'Auth/UserGrantRole',
   ].map((name) => `/etcdserverpb.${name}`),
-)
+).add('/overviewpb.Overview/Throttle')
 
 /** Adds the check for a v2 root user to a unary method that needs it. */
 export function guardV2Data(context: ServiceContext, method: RpcMethod): RpcMethod {

@@ -1,4 +1,6 @@
 import type { MemberId } from '../../../base/ids.js'
+import { THROTTLES_MAX } from '../../../net/clients/client-throttles.js'
+import { STATUS } from '../../../net/grpc/status.js'
 import type { RpcMethod, UnaryCall } from '../../../ports/rpc.js'
 import {
   ClientsRequest,
@@ -16,11 +18,15 @@ import {
   type SlowRequest,
   SlowRequestsRequest,
   SlowRequestsResponse,
+  ThrottleRequest,
+  ThrottleResponse,
 } from '../../../wire/overviewpb.js'
+import { guardV2Data } from '../auth/v2-root.js'
 import { failureOf, failureOfThrown, unary } from '../method.js'
 import type { ServiceContext } from '../service-context.js'
 import type { Samples } from './chart-samples.js'
 import { spaceMethod } from './space-method.js'
+import { parseThrottleRequest } from './throttle-request.js'
 
 const REASONS = {
   unreachable: 'UNREACHABLE',
@@ -30,7 +36,7 @@ const REASONS = {
 
 /** A peer's encoded response, or the reason why there is none. */
 export type PeerOverview = Uint8Array | keyof typeof REASONS | 'not-a-member'
-/** The data that members can fetch from each other. */
+/** What members can request from each other. A ThrottleRequest is encoded in hexadecimal. */
 export type OverviewPart =
   | 'history'
   | 'revisions'
@@ -38,6 +44,7 @@ export type OverviewPart =
   | 'metrics'
   | 'settings'
   | `clients/${number}`
+  | `throttle/${string}`
 
 /** This member's own data, and access to that of its peers. */
 export interface OverviewSource {
@@ -47,6 +54,8 @@ export interface OverviewSource {
   metrics(): Promise<MetricsResponse>
   /** `limit` 0 selects the maximum. */
   clients(limit: number): ClientsResponse
+  /** Undefined if the member has too many throttles. */
+  throttle(request: ThrottleRequest): ThrottleResponse | undefined
   settings(): readonly Setting[]
   /** Always calls `done`, within seconds. */
   ask(member: MemberId, part: OverviewPart, done: (response: PeerOverview) => void): void
@@ -129,7 +138,27 @@ export function overviewMethods(
       },
       'allowed-on-learner',
     ),
-  ]
+    unary(
+      context,
+      '/overviewpb.Overview/Throttle',
+      { request: ThrottleRequest, response: ThrottleResponse },
+      (given, call) => {
+        const request = parseThrottleRequest(given)
+        const reject = (reason: string): void =>
+          call.fail({ status: STATUS.INVALID_ARGUMENT, message: `etcdserver: ${reason}` })
+        if (typeof request === 'string') reject(request)
+        else if (isOwn(request.memberId)) {
+          const response = source.throttle(request)
+          if (response !== undefined) call.reply(response)
+          else reject(`a member holds at most ${THROTTLES_MAX} throttles; lift one first`)
+        } else {
+          const hex = Buffer.from(ThrottleRequest.encode(request)).toString('hex')
+          source.ask(request.memberId, `throttle/${hex}`, relay(call, ThrottleResponse))
+        }
+      },
+      'allowed-on-learner',
+    ),
+  ].map((method) => guardV2Data(context, method))
 }
 
 /** Responds with a peer's response. */

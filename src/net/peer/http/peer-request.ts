@@ -11,7 +11,7 @@ import { NODE_TIMERS, type PeerTimers } from './peer-timers.js'
 export function openPeerRequest(
   url: DialUrl,
   init: Readonly<{
-    method: 'GET' | 'POST'
+    method: 'GET' | 'POST' | 'PUT'
     path: string
     headers: Readonly<Record<string, string | number>>
     agent: PeerAgent | DialOptions
@@ -25,7 +25,7 @@ export function openPeerRequest(
 
 interface PeerCall {
   readonly url: DialUrl
-  readonly method: 'GET' | 'POST'
+  readonly method: 'GET' | 'POST' | 'PUT'
   readonly path: string
   readonly headers?: Readonly<Record<string, string>>
   readonly body?: Uint8Array | undefined

@@ -32,6 +32,7 @@ test('the client that overloads another member comes first, and a stopped member
     expect.stringMatching(/^ {2}127\.0\.0\.1:\d+ to m2; .*CN=app; issuer CN=etcd-ca; expires 2/),
   ])
   expect(byCertificate.stdout.match(/remembers all clients since its start/g)).toHaveLength(3)
+  expect(byPassword).toMatchObject({ code: 0, stderr: '' })
   expect(JSON.parse(byPassword.stdout)).toMatchObject({ isComplete: true })
   expect(JSON.parse(byPassword.stdout).groups[0]).toMatchObject({ user: 'app', connections: 1 })
   expect(top.stdout).toMatch(/Busiest clients.*\nUSER .*\napp +127\.0\.0\.1 /)

@@ -2,7 +2,6 @@
 import { failureText } from '../../../../base/failure-text.js'
 import { visibleText } from '../../../../base/format/visible-text.js'
 import { badArguments, CommandFailure } from '../../../../cli/command-failure.js'
-import { METHODS } from '../../../../client/methods.js'
 import { groupClients } from '../../../../diagnosis/client-groups.js'
 import { listed } from '../../../../diagnosis/examination.js'
 import { keyDigestOf } from '../../../../platform/tls/certificate.js'
@@ -10,7 +9,7 @@ import { parseCertificates } from '../../../../platform/tls/certificate-file.js'
 import { readPem } from '../../../../platform/tls/pem-files.js'
 import type { Client } from '../../../../wire/overviewpb.js'
 import type { Session } from '../../session/session.js'
-import { ClientLister } from './client-lists.js'
+import { askCluster } from './client-lists.js'
 import { clientsReport, coverageText } from './report.js'
 
 /** The key digests of the CAs in the file of `--issued-by`. */
@@ -35,15 +34,7 @@ export async function runClients(session: Session): Promise<void> {
   const isShown = ({ goneMs, certificate }: Client): boolean =>
     goneMs <= sinceMs && (issuers?.some((key) => certificate?.issuerKeys.includes(key)) ?? true)
 
-  const client = session.connectTo(await session.settings(), { isQuiet: true })
-  const options = { limit: 0, timeoutMs: flags.number('command-timeout') }
-  // A serializable member list needs no quorum.
-  const { lists, unlisted } = await client
-    .call(METHODS.memberList, { linearizable: false }, { timeoutMs: options.timeoutMs })
-    .then(({ members }) => new ClientLister(session, client, options).list(members))
-    .catch((error: unknown) => {
-      throw session.failureOf(error)
-    })
+  const { lists, unlisted } = await askCluster(session, (lister, members) => lister.list(members))
   const groups = groupClients(
     lists.map((one) => ({ ...one, clients: one.clients.filter(isShown) })),
   )

@@ -1,7 +1,26 @@
 import type { Command } from '../../../../cli/command.js'
 import { badArguments } from '../../../../cli/command-failure.js'
-import { durationFlag, textFlag } from '../../../../cli/flag.js'
+import { durationFlag, textFlag, uint32Flag } from '../../../../cli/flag.js'
 import type { Run } from '../../session/session.js'
+
+const throttleCommand: Command<Run> = {
+  use: 'throttle {user <name> | host <IP address>} --calls-per-second <rate>',
+  short: 'Limits the rate of one user or host on every member, for a time',
+  long:
+    'Further calls wait. Lease renewals, health checks and logins pass. A member forgets its\n' +
+    'throttles when it restarts. Needs the root role.\n',
+  flags: [
+    uint32Flag('calls-per-second', 'the limit on each member; 0 blocks the client'),
+    durationFlag('for', 'how long the throttle lasts', '1h0m0s'),
+  ],
+  run: async (session) => (await import('./throttle.js')).runThrottle(session, false),
+}
+
+const unthrottleCommand: Command<Run> = {
+  use: 'unthrottle {user <name> | host <IP address>}',
+  short: 'Lifts a throttle on every member',
+  run: async (session) => (await import('./throttle.js')).runThrottle(session, true),
+}
 
 export const clientsCommand: Command<Run> = {
   use: 'clients',
@@ -20,6 +39,7 @@ export const clientsCommand: Command<Run> = {
       '1m0s',
     ),
   ],
+  commands: [throttleCommand, unthrottleCommand],
   run: async (session) => {
     if (session.args.length > 0) throw badArguments('clients command does not accept any arguments')
     await (await import('./clients.js')).runClients(session)

@@ -3,6 +3,7 @@ import { goDuration } from '../../../../base/format/go-duration.js'
 import { humanSize } from '../../../../base/format/human-size.js'
 import { visibleJson, visibleText } from '../../../../base/format/visible-text.js'
 import type { Printable } from '../../../../cli/printable.js'
+import { groupThrottles, throttleText } from '../../../../diagnosis/check-throttles.js'
 import {
   type ClientActivity,
   type ClientGroup,
@@ -87,7 +88,9 @@ function footerLines({ lists, unlisted }: Report): readonly string[] {
   const windows = [...new Set(lists.map(({ windowMs }) => Math.ceil(windowMs / 1000)))]
   const [least, most] = [Math.min(...windows), Math.max(...windows)]
   const period = least === most ? `${most}s` : `${least}s to ${most}s`
+  const names = lists.map(({ name }) => name)
   return [
+    ...groupThrottles(lists).map((group) => throttleText(group, names)),
     ...(lists.length === 0 ? [] : [`Rates are averages of the last ${period}.`]),
     ...lists.map(coverageLine),
     ...unlisted.map(({ name, failure }) => `${name} is not listed: ${failure}.`),
@@ -149,6 +152,7 @@ const reportJson = ({ groups, lists, unlisted, isComplete }: Report): object => 
     })),
     ...unlisted,
   ],
+  throttles: groupThrottles(lists),
   isComplete,
 })
 

@@ -16,6 +16,7 @@ import {
   STARTUP_REMEDIES,
 } from '../../../../diagnosis/check-members.js'
 import { isSpaceShort } from '../../../../diagnosis/check-space.js'
+import { THROTTLES_METRIC } from '../../../../diagnosis/check-throttles.js'
 import {
   clockAheadOf,
   type Examination,
@@ -31,6 +32,7 @@ import { addressOf } from '../../session/context.js'
 import { reasonOf } from '../../session/each-endpoint.js'
 import { metricsToken } from '../../session/metrics-token.js'
 import type { Session } from '../../session/session.js'
+import { ClientLister } from '../clients/client-lists.js'
 import { clientCertificateEnd, serverCertificateEnds } from './certificates.js'
 import { compareData } from './compare-data.js'
 import { areSeparate, type ClusterView, otherClustersOf } from './other-clusters.js'
@@ -126,6 +128,7 @@ class Examiner {
       prefixes: survey?.prefixes ?? [],
       liveBytes: survey?.liveBytes,
       otherClusters: otherClustersOf(reference, [...this.#views.values()]),
+      throttles: await this.#throttles(observations, connect(reference.endpoint)),
       clientCertificateEndMs: clientCertificateEnd(tls),
       connection: await connectionOf(this.#session),
       unseen: [...this.#unseen, ...unseen, ...compared.unseen],
@@ -297,6 +300,15 @@ class Examiner {
       this.#unseen.push(`The metrics of ${name}: ${why}.`)
       return NO_DETAILS
     }
+  }
+
+  /** If the list fails, the check still reports that there are throttles. */
+  async #throttles(observations: readonly Observation[], client: EtcdClient) {
+    const members = observations.flatMap(({ metrics, member }) =>
+      metrics?.value(THROTTLES_METRIC) ? [member] : [],
+    )
+    const lister = new ClientLister(this.#session, client, { limit: 1, timeoutMs: this.#timeoutMs })
+    return (await lister.list(members).catch(() => undefined))?.lists ?? []
   }
 
   /** Reading keys needs the credentials if authentication is enabled. */

@@ -110,6 +110,7 @@ const SERVICES: Readonly<Record<string, Readonly<Record<string, readonly MethodR
     SlowRequests: [completes({})],
     Clients: [completes({})],
     Settings: [completes({})],
+    Throttle: [completes({ user: 'nobody' })],
   },
   'capturepb.Capture': { Calls: [ends({})] },
   'grpc.health.v1.Health': { Check: [completes({})], List: [completes({})], Watch: [ends({})] },

@@ -4,6 +4,7 @@ import {
   type MessageTable,
 } from '../../../../../src/api/gateway/json-request.js'
 import { METHODS } from '../../../../../src/client/methods.js'
+import { ThrottleRequest } from '../../../../../src/wire/overviewpb.js'
 
 export const LEASE = '7'
 /** This lease has thousands of keys. */
@@ -81,6 +82,7 @@ const SERVICES: Readonly<Record<string, Readonly<Record<string, object>>>> = {
     Settings: {},
     Space: {},
     SlowRequests: {},
+    Throttle: { user: 'nobody' },
   },
   'capturepb.Capture': { Calls: {} },
   'grpc.health.v1.Health': { Check: {}, List: {}, Watch: {} },
@@ -98,7 +100,8 @@ export const METHOD_ROWS: ReadonlyMap<string, object> = new Map(
 /** Encodes a JSON request of the method as protobuf. */
 export function encoded(path: string, request: object): Uint8Array {
   if (Object.keys(request).length === 0) return new Uint8Array(0)
-  const method = Object.values(METHODS).find((known) => known.path === path)
+  const throttle = { path: '/overviewpb.Overview/Throttle', request: ThrottleRequest }
+  const method = [...Object.values(METHODS), throttle].find((known) => known.path === path)
   if (method === undefined) throw new Error(`the client has no codec for ${path}`)
   const table = method.request as unknown as MessageTable
   return encodeRequestShared(table, JSON.stringify(request)).slice()
