@@ -139,7 +139,7 @@ function leaves<Run>(place: CommandPath<Run>): readonly CommandPath<Run>[] {
     .filter(isListed)
     .flatMap((below): readonly CommandPath<Run>[] => {
       const path: CommandPath<Run> = [...place, below]
-      return below.run === undefined ? leaves(path) : [path]
+      return [...(below.run === undefined ? [] : [path]), ...leaves(path)]
     })
 }
 

@@ -64,10 +64,10 @@ function flagItems(flags: readonly Flag[]): string {
 /** The runnable commands, each with its parent commands. */
 function leaves<Run>(place: CommandPath<Run>): readonly CommandPath<Run>[] {
   const command = place.at(-1) ?? place[0]
-  if (command.run !== undefined) return [place]
-  return sortedCommands(command.commands)
+  const below = sortedCommands(command.commands)
     .filter(isListed)
-    .flatMap((below) => leaves<Run>([...place, below]))
+    .flatMap((one) => leaves<Run>([...place, one]))
+  return command.run === undefined ? below : [place, ...below]
 }
 
 function commandText(place: CommandPath<unknown>): string {

@@ -25,7 +25,7 @@ export const keyBytes = (view: DataView, at: number): Uint8Array =>
 export const keyString = (view: DataView, at: number): string =>
   latin1FromRange(view.buffer, at + WORD_BYTES, at + WORD_BYTES + keyLength(view, at))
 
-/** Copies the key to `start` of `target`, and returns its end. It may overwrite three more bytes. */
+/** Copies the key to `start` of `target`, and returns its end. It may overwrite 3 more bytes. */
 export function copyKey(view: DataView, offset: number, target: Uint8Array, start: number): number {
   const end = start + keyLength(view, offset)
   if (end - start >= NATIVE_COPY_BYTES_MIN) target.set(keyBytes(view, offset), start)
