@@ -7,7 +7,7 @@ export const EXIT = {
   /** The server rejected the request, or a command or flag is unknown. */
   error: 1,
   badConnection: 2,
-  /** Invalid standard input, or `check` found existing keys under its prefix. */
+  /** Invalid standard input or file of keys, or `check` found existing keys under its prefix. */
   invalidInput: 3,
   /** Unsupported output format or flag value. */
   badFeature: 4,
@@ -17,6 +17,8 @@ export const EXIT = {
   findings: 6,
   /** `etcdutl rescue` created a data directory, but data is or may be lost. */
   dataLost: 7,
+  /** `etcdctl apply --dry-run` found a difference. */
+  differs: 8,
   /** `etcdctl lock --timeout` gave up. EX_TEMPFAIL, which few commands return themselves. */
   lockBusy: 75,
   badArguments: 128,

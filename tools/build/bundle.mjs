@@ -18,9 +18,18 @@ const dist = resolve(import.meta.dirname, '../../dist')
 const folder = join(dist, 'bundle')
 
 /**
- * The packages that every start needs. All others are loaded from node_modules when they are used.
+ * The packages that every start needs, and two that only `etcdctl export` and `apply` load. All
+ * others are loaded from node_modules when they are used.
  */
-const BUNDLED = new Set(['@noble/hashes/legacy.js', 'fastify', 'level', 'pino', 'prom-client'])
+const BUNDLED = new Set([
+  '@noble/hashes/legacy.js',
+  'fastify',
+  'level',
+  'pino',
+  'prom-client',
+  'diff',
+  'papaparse',
+])
 /**
  * fastify uses these for routes with JSON schemas. No route has one, so leaving them out saves half
  * a megabyte.

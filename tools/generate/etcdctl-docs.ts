@@ -18,10 +18,11 @@ export const EXIT_CODES: readonly (readonly [code: string, meaning: string])[] =
     '2',
     'The connection or the login failed. As in etcd, the code is then 1 for endpoint health and with --cluster, and 5 for snapshot save.',
   ],
-  ['3', 'Standard input could not be parsed.'],
+  ['3', 'Standard input, or the file of apply, is invalid.'],
   ['4', 'The output format or the value of a flag is not supported.'],
   ['5', 'The server interrupted a watch or a snapshot.'],
   ['6', 'The doctor command found a current or imminent failure.'],
+  ['8', 'With --dry-run, apply found a difference.'],
   ['75', 'The lock was still held by another client at the end of lock --timeout.'],
   ['128', 'Arguments are missing or conflict with each other.'],
 ]

@@ -16,6 +16,7 @@ import { electCommand } from './commands/concurrency/elect.js'
 import { lockCommand } from './commands/concurrency/lock.js'
 import { contextCommand } from './commands/context.js'
 import { doctorCommand } from './commands/doctor/command.js'
+import { applyCommand, exportCommand } from './commands/files/command.js'
 import { compactionCommand } from './commands/kv/compaction.js'
 import { delCommand } from './commands/kv/del.js'
 import { getCommand } from './commands/kv/get.js'
@@ -53,10 +54,12 @@ const groups = {
   'Authentication commands': ['auth', 'role', 'user'],
   'Utility commands': ['check', 'completion', 'help', 'make-mirror', 'options', 'version'],
   [OWN_COMMANDS]: [
+    'apply',
     'capture',
     'clients',
     'context',
     'doctor',
+    'export',
     'history',
     'replay',
     'restore',
@@ -108,6 +111,8 @@ export const etcdctl: Command<Run> = withHelp({
     doctorCommand,
     historyCommand,
     restoreCommand,
+    exportCommand,
+    applyCommand,
     shellCommand,
     contextCommand,
   ],

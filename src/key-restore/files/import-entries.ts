@@ -96,11 +96,11 @@ function readCsvImport(text: string): ParsedFile {
 }
 
 /** Selects the keys that start with `prefix` and replaces that prefix with `target`. */
-export function movedEntries(
-  entries: readonly ImportEntry[],
+export function movedEntries<Entry extends ImportEntry>(
+  entries: readonly Entry[],
   { prefix, target }: Readonly<{ prefix: ByteString; target: ByteString }>,
-): ImportEntry[] {
+): Entry[] {
   return entries
     .filter(({ key }) => key.startsWith(prefix))
-    .map(({ key, value }) => ({ key: target + key.slice(prefix.length), value }))
+    .map((entry) => ({ ...entry, key: target + entry.key.slice(prefix.length) }))
 }

@@ -18,7 +18,8 @@ const SIMPLE_ENTRY = new RegExp(
 const TAG_PREFIX = 'tag:yaml.org,2002:'
 
 export function readYamlImport(source: string, loadYaml: LoadYaml): ParsedEntry[] {
-  const text = (source.endsWith('\n') ? source : `${source}\n`).replace(/\r\n?/g, '\n')
+  const lines = source.includes('\r') ? source.replace(/\r\n?/g, '\n') : source
+  const text = lines.endsWith('\n') ? lines : `${lines}\n`
   const countOf = (comment: string): number =>
     text.split(`\n${comment}`).length - (text.startsWith(comment) ? 0 : 1)
   if (countOf(YAML_START) > countOf(YAML_END)) {

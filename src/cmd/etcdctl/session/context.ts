@@ -9,6 +9,7 @@ import { GLOBAL_FLAGS } from './global-flags.js'
 /** Commands, by their last word, that overwrite and delete nothing. */
 export const HARMLESS_COMMANDS: ReadonlySet<string> = new Set([
   'get',
+  'export',
   'ls',
   'list',
   'status',

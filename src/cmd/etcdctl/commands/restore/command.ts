@@ -2,7 +2,8 @@ import type { Command } from '../../../../cli/command.js'
 import { countFlag, switchFlag, textFlag, textsFlag } from '../../../../cli/flag.js'
 import type { Run } from '../../session/session.js'
 
-const RANGE_FLAGS = [
+/** The flags that `selectedRange` reads. */
+export const RANGE_FLAGS = [
   switchFlag('prefix', 'select the keys with this prefix'),
   switchFlag('from-key', 'select the keys that are greater than or equal to the given key'),
 ]

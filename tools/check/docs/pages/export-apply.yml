@@ -1,0 +1,2 @@
+page: docs/operate/export-apply.md
+server: bin/etcd --data-dir export-apply.etcd
