@@ -23,8 +23,8 @@ export interface RestoreRequest {
   readonly revertsChanged: boolean
   /** Whether keys that the source does not have are deleted. */
   readonly deletesNewer: boolean
-  /** Only for an undo: the keys that other revisions have written, which are kept. */
-  readonly touchedKeys?: ReadonlySet<string>
+  /** Only for an undo: whether another revision has written a key, which is then kept. */
+  readonly isTouched?: (pair: Pair) => boolean
 }
 
 /** A request with a fixed starting point, so that it leads to the same writes every time. */
@@ -73,7 +73,7 @@ export function decide(plan: RestorePlan, pair: Pair): ConditionalWrite | Outcom
   const { key, old, current } = pair
   if (plan.includes !== undefined && !isEither(pair, plan.includes)) return undefined
   if (isAsWanted(current, old)) return 'unchanged'
-  if (plan.touchedKeys?.has(key) === true) return 'keptChanged'
+  if (plan.isTouched?.(pair) === true) return 'keptChanged'
   if (current !== undefined) {
     if (old === undefined && !plan.deletesNewer) return 'keptNewer'
     if (old !== undefined && !plan.revertsChanged) return 'keptChanged'

@@ -12,7 +12,7 @@ type Batch = readonly ConditionalWrite[]
 
 /** A writer that continues after the failure of a single key. */
 export function restoreWriter(
-  { store, revertsChanged, touchedKeys }: RestorePlan,
+  { store, revertsChanged, isTouched }: RestorePlan,
   leases: LeaseCache,
   tally: Tally,
   signal: AbortSignal | undefined,
@@ -25,7 +25,7 @@ export function restoreWriter(
     const rest = writes.filter((write, index) => {
       const entry = entries[index]
       if ((entry?.modRevision ?? 0) === write.seenRevision) return true
-      const isKept = touchedKeys !== undefined || (write.seenRevision === 0 && !revertsChanged)
+      const isKept = isTouched !== undefined || (write.seenRevision === 0 && !revertsChanged)
       const otherwise = isKept ? 'keptChanged' : 'conflict'
       tally.add(isAsWanted(entry, write.wanted) ? outcomeOf(write) : otherwise, write.key)
       return false

@@ -1,6 +1,6 @@
 /**
- * Restores keys in a running cluster, for `etcdctl restore` and the console. Memory use does not
- * grow with the range: the keys are compared and written page by page.
+ * Restores keys in a running cluster, for `etcdctl restore` and the console. Values are never all
+ * in memory: the keys are compared and written page by page.
  */
 import { failureText } from '../base/failure-text.js'
 import type { ConditionalWrite } from './key-store.js'

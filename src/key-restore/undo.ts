@@ -55,14 +55,16 @@ export async function planUndo(
   const base = await planRestore(store, { range, source: historyAt(store, 1), ...modes }, signal)
   const spans = spansOf(revisions).values()
   let span = spans.next().value
-  const [changedKeys, touchedKeys] = [new Set<string>(), new Set<string>()]
+  /** The last of the revisions that changed each key. */
+  const changedKeys = new Map<string, number>()
+  const touchedKeys = new Set<string>()
   let found: { sourceRevision: number; lowest: string; highest: string } | undefined
   for await (const chunk of events({ first: span?.first ?? 1, last: base.baseRevision })) {
     signal?.throwIfAborted()
     for (const { key, revision } of chunk) {
       while (span !== undefined && span.last < revision) span = spans.next().value
       if (span !== undefined && span.first <= revision) {
-        changedKeys.add(key)
+        changedKeys.set(key, revision)
         found ??= { sourceRevision: revision - 1, lowest: key, highest: key }
         if (key < found.lowest) found.lowest = key
         if (key > found.highest) found.highest = key
@@ -75,7 +77,10 @@ export async function planUndo(
     ...base,
     range: { key: lowest, end: `${highest}\0` },
     includes: ({ key }) => changedKeys.has(key),
-    touchedKeys,
+    // The mod revision also protects a key if an old server has ended the events early.
+    isTouched: ({ key, current }) =>
+      touchedKeys.has(key) ||
+      (current !== undefined && current.modRevision !== changedKeys.get(key)),
     source: historyAt(store, sourceRevision),
     sourceRevision,
   }

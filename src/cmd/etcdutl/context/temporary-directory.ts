@@ -7,7 +7,7 @@ import { removeBusyDirectory, withInterruptCleanup } from './interrupt-cleanup.j
 
 /**
  * Runs `work` with a private directory in TMPDIR. The directory may hold decrypted data, so it is
- * also removed if a signal ends the process.
+ * also removed if a signal or a closed standard output ends the process.
  */
 export async function withTemporaryDirectory<Result>(
   work: (directory: string) => Promise<Result>,
@@ -19,9 +19,11 @@ export async function withTemporaryDirectory<Result>(
     throw new CommandFailure(`${failureText(error)}: set TMPDIR to a writable directory`)
   }
   const cleanUp = (): void => removeBusyDirectory(directory)
+  process.once('exit', cleanUp)
   try {
     return await withInterruptCleanup(cleanUp, () => work(directory))
   } finally {
+    process.off('exit', cleanUp)
     cleanUp()
   }
 }

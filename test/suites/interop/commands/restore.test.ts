@@ -30,8 +30,12 @@ async function afterDeletion(kind: MemberKind) {
   // The history of the range must end although the newest revision is not in it.
   await client.put('/other', 'x')
   const history = await cluster.ctl(['history', '/app/', '--prefix'], { program })
-  const [, revision = ''] = new RegExp(`${KEYS} keys at .* --rev (\\d+)`).exec(history) ?? []
-  const args = ['restore', '/app/', '--prefix', '--rev', revision, ...TIMEOUT_FLAGS]
+  const [, revision = ''] = new RegExp(`${KEYS} keys at .* --undo (\\d+)`).exec(history) ?? []
+  const args = ['restore', '/app/', '--prefix', ...TIMEOUT_FLAGS]
+  const [undo, exact] = [
+    ['--undo', revision],
+    ['--rev', `${Number(revision) - 1}`, '--exact', '--yes'],
+  ]
   /** Runs a restore, and signals it after this many changes. Resolves to its exit code. */
   const restore = async (flags: readonly string[], changes = Infinity, signal = 'SIGKILL') => {
     const { revision: start } = await client.listWithRevision('/other')
@@ -48,7 +52,7 @@ async function afterDeletion(kind: MemberKind) {
     return (await exit)[0] as number | null
   }
   const keys = async () => new Map((await client.list(APP)).map(({ key, value }) => [key, value]))
-  return { client, restore, keys }
+  return { client, restore, keys, undo, exact }
 }
 
 /** Overwrites old keys and creates new ones. `stop` resolves to the last value of each. */
@@ -75,18 +79,17 @@ function startWriters(client: SimpleClient): { stop(): Promise<Map<string, strin
 for (const kind of sampled(['ours', 'etcd-3.7'])) {
   describeWith(['daemon', kind === 'ours' ? 'daemon' : kind], `a restore on ${kind}`, () => {
     test('ends with the right keys after it was killed', async () => {
-      const { client, restore, keys } = await afterDeletion(kind)
+      const { client, restore, keys, undo, exact } = await afterDeletion(kind)
       const points = fc.sample(fc.integer({ min: 1, max: 1000 }), KILLS)
       const writers = startWriters(client)
       const codes: (number | null)[] = []
-      for (const point of points) codes.push(await restore([], point))
+      for (const point of points) codes.push(await restore(undo, point))
       expect(codes).toContain(null)
-      expect(await restore([])).toBe(0)
+      expect(await restore(undo)).toBe(0)
       const later = await writers.stop()
       expect(later.size).toBeGreaterThan(0)
       expect(await keys()).toEqual(new Map([...OLD, ...later]))
 
-      const exact = ['--exact', '--yes']
       await client.delete({ prefix: '/app/0' })
       const more = startWriters(client)
       await restore(exact, 1, 'SIGTERM')
@@ -100,8 +103,8 @@ for (const kind of sampled(['ours', 'etcd-3.7'])) {
 
 describeWith(['daemon', 'etcd'], 'a restore on etcd 3.4', () => {
   test('finds the end of the history without progress notifications', async () => {
-    const { restore, keys } = await afterDeletion('etcd')
-    expect(await restore([])).toBe(0)
+    const { restore, keys, undo } = await afterDeletion('etcd')
+    expect(await restore(undo)).toBe(0)
     expect(await keys()).toEqual(OLD)
   })
 })

@@ -36,12 +36,12 @@ steps:
     prints: '10'
 
   # A deletion, and the recovery of its keys.
-  - before: etcdctl history
+  - before: --prefix --since 1h
     hosts: m1
     run: |
       etcdctl put /app/price 11
-      etcdctl get x -w fields | awk '/"Revision"/ { print "REV=" $3 }' > /etc/profile.d/rev.sh
       etcdctl del /app/ --prefix
+      etcdctl get x -w fields | awk '/"Revision"/ { print "REV=" $3 }' > /etc/profile.d/rev.sh
   - after: --dry-run
     hosts: m1
     run: etcdctl get /app/price --print-value-only

@@ -4,6 +4,7 @@ import { isObjectStore } from '../../../../backup/open-target.js'
 import { latin1FromBytes } from '../../../../base/bytes/latin1.js'
 import { failureText } from '../../../../base/failure-text.js'
 import { badArguments, CommandFailure } from '../../../../cli/command-failure.js'
+import { ClientError } from '../../../../client/client-error.js'
 import { isInRange, type KeyRange } from '../../../../key-restore/key-store.js'
 import type { RestoreSource } from '../../../../key-restore/scan.js'
 import { installNativeCrc32c } from '../../../../platform/native-crc32c.js'
@@ -26,28 +27,45 @@ import { timeText } from './time-argument.js'
 
 /** The keys of `--from` at the target. The caller must close them. */
 export async function readBackup(
-  { flags, console }: Session,
+  session: Session,
   range: KeyRange,
   target: RestoreTarget,
 ): Promise<{ source: RestoreSource; revision: number; close: () => void }> {
-  const path = flags.text('from')
-  checkTarget(path, target)
-  installNativeCrc32c()
-  const log = { ...consoleLog((text) => console.err(text)), info: () => undefined }
+  checkTarget(session.flags.text('from'), target)
   let spool: KeySpool | undefined
   try {
-    return await withTemporaryDirectory(async (dataDir) => {
+    return await withBackupOptions(session, target, async (options, log) => {
       const keys = new KeySpool()
       spool = keys
-      const identityFiles = flags.list('identity-file')
-      const skipsHashCheck = flags.isOn('skip-hash-check')
-      const { store } = await open({ path, dataDir, identityFiles, skipsHashCheck, ...target }, log)
+      const { store } = await openBackup(options, log)
       const revision = await copyKeys(store, range, target.toRevision, keys).finally(store.close)
       return { source: () => keys.pages(), revision, close: () => keys.close() }
     })
   } catch (error) {
     spool?.close()
-    throw new CommandFailure(`cannot read --from: ${withOwnFlags(failureText(error))}`)
+    throw error
+  }
+}
+
+/** Runs `work` with the options for reading `--from` into a temporary directory. */
+export async function withBackupOptions<Result>(
+  { flags, console }: Session,
+  target: RestoreTarget,
+  work: (options: SourceOptions, log: Log) => Promise<Result>,
+): Promise<Result> {
+  installNativeCrc32c()
+  const log = { ...consoleLog((text) => console.err(text)), info: () => undefined }
+  const options = {
+    path: flags.text('from'),
+    identityFiles: flags.list('identity-file'),
+    skipsHashCheck: flags.isOn('skip-hash-check'),
+    ...target,
+  }
+  try {
+    return await withTemporaryDirectory((dataDir) => work({ ...options, dataDir }, log))
+  } catch (error) {
+    if (error instanceof ClientError) throw error
+    throw new CommandFailure(`cannot use --from: ${withOwnFlags(failureText(error))}`)
   }
 }
 
@@ -62,7 +80,8 @@ function checkTarget(path: string, { toRevision, toTimeMs }: RestoreTarget): voi
     throw badArguments('--time needs a backup location in --from: for a snapshot file, use --rev')
 }
 
-function open(options: SourceOptions, log: Log): Promise<RestoredContent> {
+/** Opens the state at the target. */
+export function openBackup(options: SourceOptions, log: Log): Promise<RestoredContent> {
   const { path, toTimeMs } = options
   if (!needsBackupSet(path, options))
     return (isEncodedFile(path) ? openEncodedSnapshot : openSnapshotFile)(options, { log })
@@ -108,3 +127,4 @@ const withOwnFlags = (message: string): string =>
   message
     .replace(/revision (\d+) instead, add --accept-data-loss/, 'revision $1 instead, use --rev $1')
     .replaceAll('--to-revision', '--rev')
+    .replace(/snapshot missing hash.*/, '$&. For an export or `get -w json`, use "etcdctl apply"')

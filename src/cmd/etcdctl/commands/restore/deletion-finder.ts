@@ -1,70 +1,47 @@
-import { Decline } from './decline.js'
 import type { RevisionChange } from './revision-changes.js'
 import { keysText } from './selection.js'
 
 /** A decline is reported if it is this many times the largest single deletion. */
 const DECLINE_FACTOR = 2
 
-/** The most short-lived keys, such as locks, that may hide the start of a decline for a while. */
-const SHORT_LIVED_MAX = 8
-
-const adviceFor = (first: number): string => `To undo it, restore with --rev ${first - 1}.`
+/** The net loss of keys from the revision after a peak to the revision `last`. */
+const NO_DECLINE = { keys: 0, puts: 0, first: 0, last: 0 }
 
 /**
  * Finds the revision that deleted the most keys, and the largest decline in the number of keys,
- * which shows a script that deleted them one by one. It takes bounded memory.
+ * which shows a script that deleted them one by one. It takes constant memory.
  */
 export class DeletionFinder {
   #single = { keys: 0, revision: 0 }
-  /** A decline, with its loss and its revision at the lowest point. */
-  #largest: { decline: Decline; keys: number; last: number } | undefined
-  /** The decline since the number of keys was last at its peak. */
-  #decline: Decline | undefined
-  /** A decline that new keys have made up for. It continues if they are deleted first. */
-  #suspended: Decline | undefined
+  #decline = NO_DECLINE
+  #largest = NO_DECLINE
 
-  add(change: RevisionChange): void {
-    const { revision, deletions, creations } = change
+  add({ revision, puts, deletions, creations }: RevisionChange): void {
     if (deletions > this.#single.keys) this.#single = { keys: deletions, revision }
-    if (deletions > creations) this.#decline ??= new Decline(revision)
-    this.#decline?.add(change)
-    this.#followSuspended(change)
-    const decline = this.#decline
-    if (decline === undefined) return
-    const { keys } = decline
-    if (keys <= 0) {
-      this.#suspended ??= decline
-      this.#decline = undefined
-    } else if (keys > (this.#largest?.keys ?? 0)) this.#largest = { decline, keys, last: revision }
+    const before = this.#decline
+    const keys = before.keys + deletions - creations
+    const span = { first: before.first || revision, last: revision }
+    this.#decline = keys > 0 ? { keys, puts: before.puts + puts, ...span } : NO_DECLINE
+    if (keys > this.#largest.keys) this.#largest = this.#decline
   }
 
-  #followSuspended(change: RevisionChange): void {
-    const suspended = this.#suspended
-    this.#suspended = undefined
-    if (suspended === undefined || !suspended.deletesOnlyNew(change)) return
-    suspended.add(change)
-    if (suspended.keys > 0) this.#decline = suspended
-    else if (suspended.keys > -SHORT_LIVED_MAX) this.#suspended = suspended
-  }
-
-  /** One line per finding, each with the revision to restore. */
+  /** One line per finding, each with the flag that undoes it. */
   findings(): string[] {
-    const [{ keys, revision }, largest] = [this.#single, this.#largest]
+    const { keys, revision } = this.#single
     if (keys === 0) return []
-    const single = `Largest deletion: ${keysText(keys)} at revision ${revision}.`
-    const lines = [`${single} ${adviceFor(revision)}`]
-    if (largest === undefined || largest.keys <= DECLINE_FACTOR * keys) return lines
-    const { decline, last } = largest
-    const undo = decline.undo(last, largest.keys)
-    const sentences = [
-      `Largest decline: ${keysText(undo.keys)} from revision ${undo.first} to ${last}.`,
-      undo.earlier > 0 &&
-        `That omits ${keysText(undo.earlier)} deleted earlier, from revision ${decline.first} on.`,
-      undo.outdated > 0 &&
-        `${keysText(undo.outdated)} changed during the decline, and would get an older value.`,
-      adviceFor(undo.first),
-    ]
+    const single =
+      `Largest deletion: ${keysText(keys)} at revision ${revision}. ` +
+      `To undo it, restore with --undo ${revision}.`
+    const { keys: lost, puts, first, last } = this.#largest
+    if (lost <= DECLINE_FACTOR * keys) return [single]
+    const advice =
+      puts === 0
+        ? `To undo it, restore with --undo ${first}..${last}.`
+        : 'These revisions also have puts, which --undo would revert. To only recreate the keys, ' +
+          `with their values from before the decline, restore with --rev ${first - 1}.`
+    const loss = `${keysText(lost)} from revision ${first} to ${last}`
+    const decline = `Largest decline: ${loss}. ${advice}`
     // Among deletions of one key each, none is the largest.
-    return [...(keys > 1 ? lines : []), sentences.filter(Boolean).join(' ')]
+    return keys > 1 ? [single, decline] : [decline]
   }
 }

@@ -1,5 +1,4 @@
 /** Prints the report of a restore. */
-import { bytesFromLatin1 } from '../../../../base/bytes/latin1.js'
 import { OUTCOMES, type Outcome, type RestoreReport } from '../../../../key-restore/report.js'
 import type { Session } from '../../session/session.js'
 import { shownKey } from './selection.js'
@@ -26,28 +25,39 @@ export interface RestoreSummary {
   readonly report: RestoreReport
   readonly revision: number
   readonly baseRevision: number
+  /** What an undo reverts, such as `revision 7`. */
+  readonly undone: string | undefined
+  /** The outcomes for which the report has all keys. */
+  readonly listed: readonly Outcome[]
   readonly isPreview: boolean
   readonly isComplete: boolean
 }
 
+function titleOf({ revision, undone, isPreview, isComplete }: RestoreSummary): string {
+  const what = undone === undefined ? `restore from revision ${revision}` : `undo of ${undone}`
+  if (isPreview) return `Preview of ${undone === undefined ? 'a' : 'an'} ${what}`
+  if (!isComplete) return `Incomplete ${what}`
+  return undone === undefined ? `Restored from revision ${revision}` : `Undid ${undone}`
+}
+
 export function reportText(session: Session, summary: RestoreSummary): string {
-  const { report, revision, isPreview, isComplete } = summary
+  const { report, listed, isPreview } = summary
   const rows = OUTCOMES.flatMap((outcome) => {
     const { count, samples } = report.outcomes[outcome]
     if (count === 0) return []
     const [done, planned = done] = LABELS[outcome]
-    const keys = samples
-      .slice(0, SHOWN_SAMPLES_MAX)
-      .map((key) => shownKey(session, bytesFromLatin1(key)))
+    const isListed = listed.includes(outcome)
+    const shown = isListed ? samples : samples.slice(0, SHOWN_SAMPLES_MAX)
+    const keys = shown.map((key) => shownKey(session, key))
     if (count > keys.length) keys.push('…')
-    return [{ count, text: `${isPreview ? planned : done}: ${keys.join(', ')}` }]
+    const names = isListed ? keys.map((key) => `\n      ${key}`).join('') : ` ${keys.join(', ')}`
+    return [{ count, text: `${isPreview ? planned : done}:${names}` }]
   })
   if (report.inDoubt > 0)
     rows.push({ count: report.inDoubt, text: 'unknown, may have been written' })
   const width = Math.max(...rows.map(({ count }) => String(count).length))
-  const result = isComplete ? 'Restored' : 'Incomplete restore'
   return [
-    `${isPreview ? 'Preview of a restore' : result} from revision ${revision}:\n`,
+    `${titleOf(summary)}:\n`,
     ...rows.map(({ count, text }) => `  ${String(count).padStart(width)} ${text}\n`),
   ].join('')
 }

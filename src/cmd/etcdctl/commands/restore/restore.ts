@@ -4,7 +4,14 @@ import { progressLine } from '../../../../cli/progress-line.js'
 import { ClientError } from '../../../../client/client-error.js'
 import { type KeyRange, type KeyStore, rangeOfKey } from '../../../../key-restore/key-store.js'
 import { planRestore, type RestorePlan } from '../../../../key-restore/plan.js'
-import { failedCount, type RestoreReport, writtenCount } from '../../../../key-restore/report.js'
+import {
+  failedCount,
+  OUTCOMES,
+  type Outcome,
+  type RestoreReport,
+  WRITTEN,
+  writtenCount,
+} from '../../../../key-restore/report.js'
 import {
   previewRestore,
   RestoreInterrupted,
@@ -18,9 +25,18 @@ import type { Session } from '../../session/session.js'
 import { untilSignal } from '../../session/signals.js'
 import { type RestoreSummary, reportJson, reportText } from './report-output.js'
 import { repeatedTime, revisionOfTime } from './revision-of-time.js'
-import { givenRevision, keysText, selectedRange, wantsJson } from './selection.js'
+import {
+  checkBackupFlags,
+  compacted,
+  givenRevision,
+  keysText,
+  selectedRange,
+  wantsJson,
+} from './selection.js'
 import { parseTimeArgument, timeText } from './time-argument.js'
+import { parseRevisions, planUndoOf, revisionsText } from './undo.js'
 
+const ALL_KEYS: KeyRange = { key: '\0', end: '\0' }
 const RUN_AGAIN = 'Run the same command again to finish the restore.'
 
 /** The old keys, and the revision that they are from. */
@@ -31,7 +47,10 @@ interface Origin {
 }
 
 export async function runRestoreCommand(session: Session): Promise<void> {
-  const range = selectedRange(session, 'restore')
+  const { flags, args } = session
+  const revisions = flags.isGiven('undo') ? parseRevisions(flags.text('undo')) : undefined
+  const hasRange = args.length > 0 || flags.isOn('prefix') || flags.isOn('from-key')
+  const range = revisions === undefined || hasRange ? selectedRange(session, 'restore') : ALL_KEYS
   checkFlags(session)
   await wantsJson(session)
   installNativeLatin1()
@@ -39,11 +58,22 @@ export async function runRestoreCommand(session: Session): Promise<void> {
   let origin: Origin | undefined
   try {
     // A wrong endpoint or a missing permission must show before a backup is downloaded.
-    await store.range({ range, limit: 1 })
-    origin = await openOrigin(session, store, range)
-    const isExact = session.flags.isOn('exact')
+    await store.range({ range, limit: 1 }).catch((error: unknown) => {
+      if (hasRange || store.kindOf(error) !== 'denied') throw error
+      throw failureOf(session, error, 0, 'Without a key, --undo reads all keys: add your range.')
+    })
+    if (revisions !== undefined) {
+      const plan = await planUndoOf(session, store, { range, revisions })
+      origin = await openOrigin(session, store, plan.range, plan.sourceRevision)
+      const undo = { ...plan, source: origin.source }
+      return await restore(session, undo, origin.revision, revisionsText(revisions))
+    }
+    origin = await openOrigin(session, store, range, givenRevision(session))
+    const isExact = flags.isOn('exact')
     const request = { range, source: origin.source, revertsChanged: isExact, deletesNewer: isExact }
-    await restore(session, await planRestore(store, request), origin.revision)
+    const plan = await planRestore(store, request)
+    if (await isSourceEmpty(plan)) throw noKeys(range, origin.revision)
+    await restore(session, plan, origin.revision)
   } catch (error) {
     throw failureOf(session, error, origin?.revision)
   } finally {
@@ -51,14 +81,17 @@ export async function runRestoreCommand(session: Session): Promise<void> {
   }
 }
 
-function checkFlags({ flags, console }: Session): void {
-  const [hasRevision, hasTime, hasBackup] = ['rev', 'time', 'from'].map((one) => flags.isGiven(one))
-  if (hasRevision && hasTime) throw badArguments('--rev and --time are mutually exclusive')
-  if (!hasRevision && !hasTime && !hasBackup)
-    throw badArguments('restore command needs --rev, --time or --from: see "etcdctl history"')
-  if (hasBackup && flags.text('from') === '') throw badArguments('--from is empty')
-  const backupFlag = ['identity-file', 'skip-hash-check'].find((one) => flags.isGiven(one))
-  if (!hasBackup && backupFlag !== undefined) throw badArguments(`--${backupFlag} requires --from`)
+function checkFlags(session: Session): void {
+  const { flags, console } = session
+  const [mode, other] = ['undo', 'rev', 'time'].filter((one) => flags.isGiven(one))
+  if (other !== undefined) throw badArguments(`--${mode} and --${other} are mutually exclusive`)
+  if (mode === 'undo' && flags.isOn('exact'))
+    throw badArguments('--undo and --exact are mutually exclusive')
+  if (mode === undefined && !flags.isGiven('from'))
+    throw badArguments(
+      'restore command needs --undo, --rev, --time or --from: see "etcdctl history"',
+    )
+  checkBackupFlags(session)
   if (flags.isOn('exact') && !flags.isOn('yes') && !flags.isOn('dry-run') && !console.isTerminal) {
     throw badArguments(
       '--exact overwrites and deletes keys, so it needs a terminal for the confirmation, or ' +
@@ -67,9 +100,13 @@ function checkFlags({ flags, console }: Session): void {
   }
 }
 
-async function openOrigin(session: Session, store: KeyStore, range: KeyRange): Promise<Origin> {
+async function openOrigin(
+  session: Session,
+  store: KeyStore,
+  range: KeyRange,
+  given: number | undefined,
+): Promise<Origin> {
   const { flags } = session
-  const given = givenRevision(session)
   const instants = flags.isGiven('time')
     ? parseTimeArgument('time', flags.text('time'), Date.now())
     : []
@@ -84,26 +121,42 @@ async function openOrigin(session: Session, store: KeyStore, range: KeyRange): P
   return { source: historyAt(store, revision), revision }
 }
 
-async function restore(session: Session, plan: RestorePlan, revision: number): Promise<void> {
+async function restore(
+  session: Session,
+  plan: RestorePlan,
+  revision: number,
+  undone?: string,
+): Promise<void> {
   const { flags, console } = session
+  // An undo names every key that it leaves as the revisions made it.
+  const isListed = (outcome: Outcome): boolean =>
+    WRITTEN.includes(outcome)
+      ? flags.isOn('dry-run')
+      : undone !== undefined && outcome !== 'unchanged'
+  const listed = OUTCOMES.filter(isListed)
   const summaryOf = (report: RestoreReport, isPreview: boolean, isEnded = true) => {
     const isComplete = isEnded && !isPreview && failedCount(report) === 0
-    return { report, revision, baseRevision: plan.baseRevision, isPreview, isComplete }
+    const { baseRevision } = plan
+    return { report, revision, baseRevision, undone, listed, isPreview, isComplete }
   }
   const print = (summary: RestoreSummary): void =>
     session.print({ simple: () => reportText(session, summary), json: () => reportJson(summary) })
   const preview = async (): Promise<RestoreSummary> =>
-    summaryOf(await withProgress('comparing', (options) => previewRestore(plan, options)), true)
+    summaryOf(
+      await withProgress('comparing', (options) => previewRestore(plan, { ...options, listed })),
+      true,
+    )
 
-  if (await isSourceEmpty(plan)) throw noKeys(plan.range, revision)
   if (flags.isOn('dry-run')) return print(await preview())
   if (flags.isOn('exact') && !flags.isOn('yes')) await confirm(session, await preview())
   // After an interruption, the next run starts from a partly restored range.
-  if (flags.isOn('exact'))
+  if (plan.revertsChanged)
     console.err(`The keys before this run are at revision ${plan.baseRevision}.\n`)
   const report = await untilSignal(async (signal) => {
     try {
-      return await withProgress('restoring', (options) => runRestore(plan, { ...options, signal }))
+      return await withProgress('restoring', (options) =>
+        runRestore(plan, { ...options, listed, signal }),
+      )
     } catch (error) {
       if (!(error instanceof RestoreInterrupted)) throw error
       const hasStarted = writtenCount(error.report) + error.report.inDoubt > 0
@@ -115,7 +168,7 @@ async function restore(session: Session, plan: RestorePlan, revision: number): P
   print(summaryOf(report, false))
   if (failedCount(report) === 0) return
   const advice =
-    report.outcomes.conflict.count === 0
+    report.outcomes.conflict.count === 0 || undone !== undefined
       ? ''
       : '. Running the command again overwrites the changes that other clients made meanwhile'
   throw new CommandFailure(`${keysText(failedCount(report))} could not be restored${advice}`)
@@ -156,14 +209,9 @@ function noKeys({ key, end }: KeyRange, revision: number): CommandFailure {
 }
 
 /** Converts the error of a call. `advice` is added unless there is better advice. */
-function failureOf(session: Session, error: unknown, revision?: number, advice = ''): unknown {
+function failureOf(session: Session, error: unknown, revision = 0, advice = ''): unknown {
   if (!(error instanceof ClientError)) return error
-  if (error.code === 'COMPACTED') {
-    return new CommandFailure(
-      `revision ${revision} has been compacted: add --from with a backup location, or with a ` +
-        'snapshot file from before the compaction',
-    )
-  }
+  if (error.code === 'COMPACTED') return compacted(revision)
   if (error.code === 'FUTURE_REVISION')
     return new CommandFailure(`revision ${revision} is a future revision: see "etcdctl history"`)
   const failure = session.failureOf(error)

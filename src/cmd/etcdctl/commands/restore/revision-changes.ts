@@ -1,9 +1,12 @@
 /** Reads the history of a range with a watch that ends by itself. */
+
+import { latin1FromBytes } from '../../../../base/bytes/latin1.js'
 import { revision as asRevision } from '../../../../base/ids.js'
 import { CommandFailure } from '../../../../cli/command-failure.js'
 import { bareReason } from '../../../../client/client-error.js'
 import { METHODS } from '../../../../client/methods.js'
 import { FAILOVER, Watch } from '../../../../client/watch/watch.js'
+import type { StoreEvent } from '../../../../core/mvcc/store-event.js'
 import type { KeyRange } from '../../../../key-restore/key-store.js'
 import { monotonicMs, sleep } from '../../../../platform/timers.js'
 import type { Event } from '../../../../wire/mvccpb.js'
@@ -14,16 +17,25 @@ import type { Session } from '../../session/session.js'
 /** A member ignores a progress request while the watch is catching up, so it is repeated. */
 const POLL_INTERVAL_MS = 50
 
+/** What the WAL archive knows about a revision. */
+export interface Authorship {
+  readonly timeMs: number
+  /** Empty without authentication. */
+  readonly user: string
+  /** Whether a lease expired, or was revoked by root or without authentication. */
+  readonly isLeaseEnd: boolean
+}
+
 /** What one revision did in a range. */
-export interface RevisionChange {
+export interface RevisionChange extends Partial<Authorship> {
   readonly revision: number
   readonly puts: number
   /** The puts that created a key. */
   readonly creations: number
   readonly deletions: number
   /** The first deleted key, or else the first key. */
-  readonly sampleKey: Uint8Array
-  readonly events: Event[]
+  readonly sampleKey: string
+  readonly keys: string[]
 }
 
 export interface HistoryRequest {
@@ -59,7 +71,7 @@ export async function* revisionChanges(
         break
       }
       if (canceled) throw new CommandFailure(bareReason(cancelReason) || 'the watch was cancelled')
-      yield changesOf(events).filter(({ revision }) => revision <= last)
+      yield changesOf(events.flatMap(keyChangeOf)).filter(({ revision }) => revision <= last)
       if ((events.at(-1)?.kv?.modRevision ?? header?.revision ?? 0) >= last) return
     }
   }
@@ -111,31 +123,28 @@ async function* responsesOf(
   }
 }
 
-/** A response always has all events of its revisions. */
-function changesOf(events: readonly Event[]): RevisionChange[] {
+type KeyChange = Pick<StoreEvent, 'type' | 'key' | 'modRevision' | 'isCreate'>
+
+function keyChangeOf({ type, kv }: Event): KeyChange | [] {
+  if (kv === undefined) return []
+  const { key, modRevision, version } = kv
+  const change = { key: latin1FromBytes(key), modRevision, isCreate: version === 1 }
+  return { type: type === 'DELETE' ? type : 'PUT', ...change }
+}
+
+/** The events must be all that their revisions have in the range. */
+export function changesOf(events: readonly KeyChange[]): RevisionChange[] {
   const changes: { -readonly [Field in keyof RevisionChange]: RevisionChange[Field] }[] = []
-  for (const event of events) {
-    const { type, kv } = event
-    if (kv === undefined) continue
+  for (const { type, key, modRevision: revision, isCreate } of events) {
     let change = changes.at(-1)
-    if (change?.revision !== kv.modRevision) {
-      change = {
-        revision: kv.modRevision,
-        puts: 0,
-        creations: 0,
-        deletions: 0,
-        sampleKey: kv.key,
-        events: [],
-      }
+    if (change?.revision !== revision) {
+      change = { revision, puts: 0, creations: 0, deletions: 0, sampleKey: key, keys: [] }
       changes.push(change)
     }
-    change.events.push(event)
-    if (type === 'DELETE') {
-      if (change.deletions++ === 0) change.sampleKey = kv.key
-    } else {
-      change.puts++
-      if (kv.version === 1) change.creations++
-    }
+    change.keys.push(key)
+    if (type === 'PUT') change.puts++
+    else if (change.deletions++ === 0) change.sampleKey = key
+    if (isCreate) change.creations++
   }
   return changes
 }

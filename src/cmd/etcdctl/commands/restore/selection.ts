@@ -1,7 +1,7 @@
 /** The arguments that `history` and `restore` share. */
-import { latin1FromBytes } from '../../../../base/bytes/latin1.js'
+import { bytesFromLatin1, latin1FromBytes } from '../../../../base/bytes/latin1.js'
 import { keyText } from '../../../../base/format/key-text.js'
-import { badArguments } from '../../../../cli/command-failure.js'
+import { badArguments, CommandFailure } from '../../../../cli/command-failure.js'
 import { unsupportedFormat } from '../../../../cli/output-format.js'
 import { type KeyRange, rangeOfKey } from '../../../../key-restore/key-store.js'
 import { keyRangeOf } from '../../arguments/key-range.js'
@@ -21,6 +21,23 @@ export function selectedRange({ flags, args }: Session, command: string): KeyRan
   return { key, end }
 }
 
+/** Rejects the flags for backups without `--from`. */
+export function checkBackupFlags({ flags }: Session): void {
+  if (flags.isGiven('from') && flags.text('from') === '') throw badArguments('--from is empty')
+  const given = ['identity-file', 'skip-hash-check'].find((one) => flags.isGiven(one))
+  if (!flags.isGiven('from') && given !== undefined)
+    throw badArguments(`--${given} requires --from`)
+}
+
+export const compacted = (revision: number): CommandFailure =>
+  new CommandFailure(
+    `revision ${revision} has been compacted: add --from with a backup location, or with a ` +
+      'snapshot file from before the compaction',
+  )
+
+export const futureRevision = (revision: number, newest: number): CommandFailure =>
+  new CommandFailure(`revision ${revision} is a future revision: the newest is ${newest}`)
+
 /** The value of `--rev`; undefined = not given. */
 export function givenRevision({ flags }: Session): number | undefined {
   if (!flags.isGiven('rev')) return undefined
@@ -37,9 +54,9 @@ export async function wantsJson(session: Session): Promise<boolean> {
 }
 
 /** A key on one line, without control characters. */
-export function shownKey({ flags }: Session, key: Uint8Array): string {
-  if (!flags.isOn('hex')) return keyText(key, SHOWN_KEY_LENGTH_MAX)
-  return Buffer.from(key).toString('hex').replace(/../g, '\\x$&')
+export function shownKey({ flags }: Session, key: string): string {
+  if (!flags.isOn('hex')) return keyText(bytesFromLatin1(key), SHOWN_KEY_LENGTH_MAX)
+  return Buffer.from(key, 'latin1').toString('hex').replace(/../g, '\\x$&')
 }
 
 /** `1 key`, `2 keys`. */

@@ -75,7 +75,7 @@ test('a deletion is found and undone, without the later write or the election ke
   await must('put', '/app/newer', 'x')
   await must('put', '/other', 'x')
   expect(await must('history', ...APP, '--min-keys', '2')).toMatch(
-    /^REVISION +TIME +PUTS +DELETIONS +KEY\n7 +<\S+ +0 +5 +\/app\/\\x1b\[2J\n\nLargest deletion: 5 keys at revision 7. To undo it, restore with --rev 6.\n$/,
+    /^REVISION +TIME +PUTS +DELETIONS +KEY\n7 +<\S+ +0 +5 +\/app\/\\x1b\[2J\n\nLargest deletion: 5 keys at revision 7. To undo it, restore with --undo 7.\n$/,
   )
   const lines = (await must('history', '/app/config', '--rev', '4', '-w', 'json'))
     .trim()
@@ -86,7 +86,9 @@ test('a deletion is found and undone, without the later write or the election ke
   ])
 
   const restore = ['restore', ...APP, '--rev', '6']
-  expect(await must(...restore, '--dry-run')).toContain('2 to recreate')
+  expect(await must(...restore, '--dry-run')).toContain(
+    '2 to recreate:\n      /app/\\x1b[2J\n      /app/service\n',
+  )
   expect(await must(...restore)).toBe(`Restored from revision 6:
   2 recreated: /app/\\x1b[2J, /app/service
   1 kept, changed since then: /app/config
@@ -112,18 +114,110 @@ test('a deletion is found and undone, without the later write or the election ke
   expect(await failure('restore', ...APP, '--rev', '99')).toContain('future revision')
 })
 
+test('an undo reverts only its revisions, and names the keys that it keeps', async () => {
+  const { must, failure, keys, grant } = await member()
+  for (const key of ['a', 'b', 'job', 'done']) await must('put', `/app/${key}`, 'old')
+  await must('del', '/app/a', '/app/c')
+  await must('del', '/app/job')
+  await must('put', '/app/new', 'bad')
+  await must('put', '/app/held', 'bad', '--lease', await grant())
+  await must('del', '/app/done')
+  await must('put', '/app/b', 'later')
+  await must('put', '/app/job', 'again')
+  await must('del', '/app/job')
+  expect(
+    await must('restore', '--undo', '8..9,6,7', '--dry-run'),
+  ).toBe(`Preview of an undo of revisions 6..9:
+  1 to recreate:
+      /app/a
+  1 to delete:
+      /app/new
+  2 kept, changed since then:
+      /app/b
+      /app/job
+  1 skipped, has a lease:
+      /app/held
+`)
+  expect(await must('restore', '/app/new', '--undo', '6..9')).toContain('1 deleted: /app/new')
+  expect(await must('restore', '--undo', '6')).toContain('Undid revision 6:\n  1 recreated')
+  expect(await keys()).toBe('/app/a old /app/b later /app/held bad')
+
+  for (const text of ['', '0', '9..6', '6...9', '-1'])
+    expect(await failure('restore', `--undo=${text}`)).toContain('is not a revision')
+  expect(await failure('restore', '--undo', '6..99')).toContain('99 is a future revision')
+  expect(await failure('restore', '/app/', '--undo', '6')).toContain('nothing to undo')
+  expect(await failure('restore', '--undo', '6', '--exact')).toContain('mutually exclusive')
+  await must('compact', '7')
+  for (const revision of ['6', '7'])
+    expect(await failure('restore', '--undo', revision)).toContain('compacted: add --from')
+})
+
+test('after a compaction, backups show who deleted the keys, and undo it', async () => {
+  const backupDir = temporaryDirectory()
+  const backups = { backupInterval: '1s', backupRetention: 1000, backupLogInterval: '20ms' }
+  const { directory, must, failure, run, grant } = await member({
+    backupDir,
+    ...backups,
+    bcryptCost: 4,
+  })
+  const archived = (revision: number) =>
+    vi.waitFor(
+      async () => {
+        const { stderr } = await run(['history', 'x', '--from', backupDir])
+        expect(stderr).toContain(`end at revision ${revision}.`)
+      },
+      { timeout: 30_000, interval: 200 },
+    )
+  await must('put', '/app/a', 'old')
+  await archived(2)
+  const lease = await grant()
+  for (const key of ['b', 'c']) await must('put', `/app/${key}`, 'old')
+  await must('put', '/app/service', 'x', '--lease', lease)
+  await must('lease', 'revoke', lease)
+  for (const name of ['root', 'ann']) {
+    await must('user', 'add', `${name}:secret`)
+    await must('user', 'grant-role', name, 'root')
+  }
+  await must('auth', 'enable')
+  await must('--user=ann:secret', 'del', ...APP)
+  await must('--user=root:secret', 'auth', 'disable')
+  const snapshot = join(directory, 'saved.db')
+  await must('snapshot', 'save', snapshot)
+  await must('put', '/app/b', 'again')
+  await must('del', '/app/b')
+  await must('compact', '9')
+  await archived(9)
+
+  const history = ['history', ...APP, '--rev', '6', '--from']
+  expect(await must(...history, backupDir)).toMatch(
+    /USER.*\n6 +2\S+ +\(lease\) +0 +1 .*\n7 +2\S+ +ann +0 +3 +\/app\/a\n8 +2\S+ +- +1 .*--undo 7/s,
+  )
+  expect(await must(...history, backupDir, '-w', 'json')).toContain('"user":"ann"')
+  expect(await must(...history, snapshot)).toMatch(/\n7 +- +- +0 +3 /)
+  expect(await must('history', ...APP, '--since', '1ms', '--from', backupDir)).toBe('')
+  expect(await failure('restore', '--undo', '7', '--from', snapshot)).toContain('lack revision 8')
+  expect(await must('restore', '--undo', '7', '--from', backupDir)).toBe(`Undid revision 7:
+  2 recreated: /app/a, /app/c
+  1 kept, changed since then:
+      /app/b
+`)
+}, 60_000)
+
 test('a time selects a revision only if the range did not change around it', async () => {
-  const { must, failure, keys, marks } = await member()
+  const { must, run, failure, keys, marks } = await member()
   for (const key of ['/app/a', '/app/b', '/other', '/app/c']) await must('put', key, 'x')
   for (const key of ['/app/a', '/app/b', '/app/c']) await must('del', key)
   const mark = (minutes: number, revision: number) => ({ ageMs: minutes * 60_000, revision })
   marks.push(mark(50, 3), mark(30, 4), mark(10, 8))
   expect(await failure('restore', ...APP, '--time', '1h')).toContain('no revision is known')
   expect(await failure('restore', ...APP, '--time', '20m')).toContain('revision 4, 5, 6, 7 or 8')
+  const { stderr } = await run(['history', ...APP, '--since', '1h'])
+  const ageMs = Date.now() - Date.parse(/from before (\S+),/.exec(stderr)?.[1] ?? '')
+  expect(Math.round(ageMs / 600_000)).toBe(5)
   const history = await must('history', ...APP, '--since', '20m')
   expect(history.match(/^\d+/gm)?.map(Number)).toEqual([5, 6, 7, 8])
   expect(history).toContain(
-    'decline: 3 keys from revision 6 to 8. To undo it, restore with --rev 5',
+    'decline: 3 keys from revision 6 to 8. To undo it, restore with --undo 6..8',
   )
   expect(await must('restore', ...APP, '--time', '40m')).toContain('Restored from revision 3')
   expect(await keys()).toBe('/app/a x /app/b x')
@@ -158,7 +252,7 @@ test('permissions for the range are enough, and a key that cannot return is a fa
   }
   await must('auth', 'enable')
   const user = '--user=app:secret'
-  expect(await must(user, 'history', ...APP)).toContain('restore with --rev 8')
+  expect(await must(user, 'history', ...APP)).toContain('restore with --undo 9')
   expect(await must(user, 'restore', '/one', '--rev', '8')).toContain('1 recreated')
   const { code, stdout } = await run([user, 'restore', ...APP, '--rev', '8', '-w', 'json'])
   expect(JSON.parse(stdout)).toMatchObject({
@@ -168,6 +262,7 @@ test('permissions for the range are enough, and a key that cannot return is a fa
     tooLarge: { count: 1 },
   })
   expect(code).toBe(1)
+  expect((await run([user, 'restore', '--undo', '9'])).stderr).toContain('add your range')
   expect((await run([user, 'restore', '/other', '--rev', '8'])).stderr).toContain('denied')
 })
 
