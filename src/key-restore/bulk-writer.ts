@@ -1,5 +1,7 @@
+import { bytesFromLatin1 } from '../base/bytes/latin1.js'
 import { failureText } from '../base/failure-text.js'
-import { keyListText, nameOfKey } from '../base/format/key-name.js'
+import { keyListText } from '../base/format/key-name.js'
+import { keyText } from '../base/format/key-text.js'
 import type { FailureKind } from './key-store.js'
 import { exceedsRate, retryThrottled } from './throttling.js'
 
@@ -10,6 +12,8 @@ const BYTES_MAX = 512 * 1024
 /** `writeAtOnce` does not try more than this. etcd recommends requests of at most 10 MiB. */
 const AT_ONCE_COUNT_MAX = 32_768
 const AT_ONCE_BYTES_MAX = 10 * 1024 * 1024
+/** A key may be too large because of its name. */
+const NAME_LENGTH_MAX = 200
 
 /** Commits items, which are writes to distinct keys. A `KeyStore` is such a target. */
 export interface BulkTarget<Item> {
@@ -161,7 +165,8 @@ export class BulkWriter<Item extends Readonly<{ key: string }>> {
     }
     if (onTooLarge === undefined) {
       const limits = "the member's --max-request-bytes, or for a proxy"
-      const problem = `${nameOfKey(first.key)} is too large for ${limits}: ${failureText(error)}`
+      const name = keyText(bytesFromLatin1(first.key), NAME_LENGTH_MAX)
+      const problem = `${name} is too large for ${limits}: ${failureText(error)}`
       throw new Error(problem, { cause: error })
     }
     onTooLarge(first)

@@ -59,6 +59,7 @@ test('a put that is too large by itself fails', async () => {
   await expect(write('e', [1, 11_000], 128)).rejects.toThrow(
     /e101 is too large.*request is too large/,
   )
+  await expect(write('e'.repeat(11_000), [1], 128)).rejects.toThrow(/^e{199}… is too large/)
 })
 
 test("a proxy's limit and a rate limit are met, and a quota fails", async () => {
