@@ -53,6 +53,8 @@ You can abbreviate a command to any unambiguous prefix: \`etcdctl mem l\` runs \
 
 \`etcdctl make-mirror\` copies the existing keys in key order, and then follows their changes. The first copy writes up to \`--max-txn-ops\` keys per transaction, and fewer if the limits of the destination or of a proxy require it. Writes that exceed a [tenant's rate limit](../operate/tenants.md) are retried with backoff, and an overloaded member gets ten seconds to recover. The keys of one transaction share a revision in the destination. With \`--max-txn-ops 1\`, each key gets its own revision, as with etcd's \`etcdctl\`.
 
+The mirror skips the keys of etcd's locks and elections. Other leased keys become permanent. It waits while either cluster is down, and logs the \`--rev\` to resume from on standard error: every 30 seconds, and when it exits. If that revision is compacted, restart it with \`--prune\` instead, which also deletes the keys that the source no longer has. **\`--prune\` covers the whole destination prefix:** all keys if that prefix is empty, as with \`--no-dest-prefix\`. It keeps the destination's leased keys.
+
 \`etcdctl history\` and \`etcdctl restore\` [undo a bad write](../operate/backup-restore.md#recover-deleted-or-overwritten-keys) while the cluster runs.
 
 ## Shell completion

@@ -174,7 +174,8 @@ function kindOf(error: unknown): FailureKind {
   return isLost || isTransient(error) ? 'unknown' : kindOfRejection(error.message)
 }
 
-const entryOf = (kv: KeyValue): StoredEntry => ({
+/** A key from a response or an event. */
+export const entryOf = (kv: KeyValue): StoredEntry => ({
   key: latin1FromBytes(kv.key),
   value: latin1FromBytes(kv.value),
   lease: kv.lease,

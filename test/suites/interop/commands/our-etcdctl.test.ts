@@ -17,7 +17,7 @@ const NEWEST = ETCDCTL_37
 /** Output that only our etcdctl has: extra help lines and error hints. */
 const ADDED = [
   /\n\nCommands that etcd's etcdctl does not have(?:\n {2}.*)+/g,
-  /^(?:Authentication is enabled: pass|No member listens at|Add a unit| {6}--timestamps| {6}--context ).*\n/gm,
+  /^(?:Authentication is enabled: pass|No member listens at|Add a unit| {6}--(?:timestamps|prune)| {6}--context ).*\n/gm,
   /^ {6}--timeout duration +exit with 75 .*\n/gm,
 ]
 /** Go runs `stty` to hide input, which prints an error if there is no terminal. */

@@ -1,132 +1,161 @@
-import { bytesFromText } from '../../../../base/bytes/byte-text.js'
-import { latin1FromBytes } from '../../../../base/bytes/latin1.js'
-import { NO_LEASE, type Revision, revision } from '../../../../base/ids.js'
-import { prefixEnd } from '../../../../base/prefix-end.js'
-import { CommandFailure } from '../../../../cli/command-failure.js'
+import { prefixEnd } from '../../../../base/bytes/byte-string.js'
+import { bytesFromLatin1 } from '../../../../base/bytes/latin1.js'
+import { revision } from '../../../../base/ids.js'
+import { badArguments, CommandFailure } from '../../../../cli/command-failure.js'
 import type { EtcdClient } from '../../../../client/client.js'
 import { bareReason, ClientError } from '../../../../client/client-error.js'
 import { METHODS } from '../../../../client/methods.js'
+import { FAILOVER } from '../../../../client/watch/watch.js'
 import { BulkWriter } from '../../../../key-restore/bulk-writer.js'
-import type { Write } from '../../../../key-restore/key-store.js'
-import { scan } from '../../../../key-restore/scan.js'
-import { retryThrottled } from '../../../../key-restore/throttling.js'
-import { sleep } from '../../../../platform/timers.js'
-import type { Event, KeyValue } from '../../../../wire/mvccpb.js'
 import {
-  DeleteRangeRequest,
-  PutRequest,
-  RequestOp,
-  TxnRequest,
-  WatchCreateRequest,
-} from '../../../../wire/rpc.js'
-import { clientStore } from '../../session/grpc-store.js'
+  type Entry,
+  type KeyRange,
+  type KeyStore,
+  NO_LEASE,
+  type Page,
+  type Write,
+} from '../../../../key-restore/key-store.js'
+import { isLockKey } from '../../../../key-restore/lock-key.js'
+import { pairsOf } from '../../../../key-restore/pairs.js'
+import { scan } from '../../../../key-restore/scan.js'
+import { clientStore, entryOf, wireRange } from '../../session/grpc-store.js'
+import { outlastingOutages } from './outlasting-outages.js'
 
-const LOWEST = new Uint8Array(1)
 const COMPACTED = 'etcdserver: mvcc: required revision has been compacted'
 const WATCH_ENDED = 'mirroring stopped: the watch on the source was canceled'
 
 interface MirrorOptions {
   readonly from: EtcdClient
   readonly to: EtcdClient
-  /** The source prefix, and the prefix that replaces it in the destination. */
+  /** The source prefix, and the prefix that replaces it in the destination, as latin1 strings. */
   readonly prefixes: { readonly from: string; readonly to: string }
-  /** Maximum operations per transaction. A revision within the limit stays atomic. */
+  /** Maximum operations per transaction; 0 = no limit. A revision within it stays atomic. */
   readonly txnOpsMax: number
+  /** Whether the first copy deletes the destination's keys that the source lacks. */
+  readonly prunes: boolean
 }
 
-/** Copies all keys to another cluster, then follows their changes. Leases are not copied. */
+const rangeOf = (prefix: string): KeyRange => ({ key: prefix || '\0', end: prefixEnd(prefix) })
+
+const putOf = ({ key, value }: Entry): Write => ({ key, wanted: { value, lease: NO_LEASE } })
+
+/**
+ * Copies all keys to another cluster, then follows their changes. Leases are not copied, and
+ * therefore neither are lock keys, which would block their lock forever.
+ */
 export class Mirror {
   readonly #options: MirrorOptions
-  readonly #prefix: Uint8Array
-  readonly #newPrefix: Uint8Array
-  /** Number of keys and changes copied so far. */
-  total = 0
+  readonly #destination: KeyStore<Write>
+  readonly #writer: BulkWriter<Write>
+  /** The source's first revision that the destination may lack; 0 until the first copy ends. */
+  nextRevision = 0
 
   constructor(options: MirrorOptions) {
     this.#options = options
-    this.#prefix = bytesFromText(options.prefixes.from)
-    this.#newPrefix = bytesFromText(options.prefixes.to)
+    this.#destination = clientStore(outlastingOutages(options.to), { attemptsMax: 1 })
+    const countMax = options.txnOpsMax || Number.POSITIVE_INFINITY
+    this.#writer = new BulkWriter({ ...this.#destination, concurrency: 1 }, { countMax })
+  }
+
+  /** Number of keys and changes copied so far. */
+  get total(): number {
+    return this.#writer.written
   }
 
   /** Runs until it fails. If `since` is above 1, copies only the changes from that revision on. */
-  async run(since: number): Promise<void> {
-    const start = since > 1 ? since : (await this.#copyAll()) + 1
-    await this.#follow(revision(start))
+  async run(since: number, onCopied: () => void): Promise<void> {
+    if (this.#options.prunes) await this.#rejectPruningTheSource()
+    this.nextRevision = since > 1 ? since : (await this.#copyAll()) + 1
+    if (since <= 1) onCopied()
+    await this.#follow()
   }
 
-  get #range(): { readonly key: Uint8Array; readonly rangeEnd: Uint8Array } {
-    if (this.#prefix.length === 0) return { key: LOWEST, rangeEnd: LOWEST }
-    return { key: this.#prefix, rangeEnd: prefixEnd(this.#prefix) }
+  async #rejectPruningTheSource(): Promise<void> {
+    const { from, to, prefixes } = this.#options
+    if (prefixes.from === prefixes.to || !prefixes.from.startsWith(prefixes.to)) return
+    const request = { key: bytesFromLatin1(prefixes.from), countOnly: true }
+    const [source, destination] = await Promise.all(
+      [from, to].map((client) => outlastingOutages(client).call(METHODS.range, request)),
+    )
+    if (source?.header?.clusterId !== destination?.header?.clusterId) return
+    throw badArguments(
+      '--prune would delete the source: both sides have the same cluster ID, and the destination ' +
+        'prefix includes --prefix. Choose another --dest-prefix',
+    )
   }
 
   /** Copies all keys and returns the revision at which they were read. */
   async #copyAll(): Promise<number> {
-    const { from, to, txnOpsMax } = this.#options
-    const range = {
-      key: latin1FromBytes(this.#range.key),
-      end: latin1FromBytes(this.#range.rangeEnd),
-    }
-    const [cut, newPrefix] = [this.#prefix.length, latin1FromBytes(this.#newPrefix)]
+    const { from, prefixes, prunes } = this.#options
+    const source = clientStore(outlastingOutages(from), { attemptsMax: 1 })
+    const renamed = (entry: Entry): Entry => this.#renamed(entry)
     let at = 0
-    async function* copies(): AsyncGenerator<readonly Write[], void, void> {
-      for await (const page of scan(clientStore(from, { attemptsMax: 1 }), range)) {
+    async function* copies(): AsyncGenerator<Page, void, void> {
+      for await (const page of scan(source, rangeOf(prefixes.from))) {
         at = page.revision
-        yield page.entries.map(({ key, value }) => ({
-          key: newPrefix + key.slice(cut),
-          wanted: { value, lease: NO_LEASE },
-        }))
+        yield { ...page, entries: page.entries.filter((one) => !isLockKey(one)).map(renamed) }
       }
     }
-    const inOrder = { ...clientStore(to, { attemptsMax: 1 }), concurrency: 1 }
-    const onWritten = ({ length }: readonly Write[]): void => {
-      this.total += length
-    }
-    const countMax = txnOpsMax || Number.POSITIVE_INFINITY
-    await new BulkWriter<Write>(inOrder, { countMax, onWritten }).write(copies())
+    const existing = prunes ? scan(this.#destination, rangeOf(prefixes.to)) : undefined
+    await this.#writer.write(writesOf(copies(), existing))
     return at
   }
 
-  async #follow(startRevision: Revision): Promise<void> {
-    const request = WatchCreateRequest.create({ ...this.#range, startRevision })
-    for await (const response of this.#options.from.watch(request)) {
+  async #follow(): Promise<void> {
+    const { from, prefixes, txnOpsMax } = this.#options
+    const range = wireRange(rangeOf(prefixes.from))
+    // Without progress notifications, a compaction would overtake the position of a quiet prefix.
+    const request = { ...range, startRevision: revision(this.nextRevision), progressNotify: true }
+    for await (const response of from.watch(request, FAILOVER)) {
       if (response.compactRevision !== 0 && response.cancelReason === '') {
         throw new ClientError({ status: 11, message: COMPACTED })
       }
       if (response.canceled)
         throw new CommandFailure(bareReason(response.cancelReason) || WATCH_ENDED)
-      let group: Event[] = []
-      for (const event of response.events) {
-        const isNext = event.kv?.modRevision !== group.at(-1)?.kv?.modRevision
-        if (isNext || group.length === this.#options.txnOpsMax) {
-          await this.#apply(group)
-          group = []
-        }
-        group.push(event)
+      const { events, header } = response
+      if (events.length === 0) this.#reach(header?.revision ?? 0)
+      const writes: Write[] = []
+      for (const [at, { type, kv }] of events.entries()) {
+        if (kv === undefined) continue
+        const entry = entryOf(kv)
+        const copy = this.#renamed(entry)
+        if (type !== 'PUT') writes.push({ key: copy.key, wanted: undefined })
+        else if (!isLockKey(entry)) writes.push(putOf(copy))
+        const isLast = events[at + 1]?.kv?.modRevision !== kv.modRevision
+        if (isLast || writes.length === txnOpsMax) await this.#writer.writeAtOnce(writes.splice(0))
+        if (isLast) this.#reach(kv.modRevision)
       }
-      await this.#apply(group)
     }
     throw new CommandFailure(WATCH_ENDED)
   }
 
-  async #apply(events: readonly Event[]): Promise<void> {
-    if (events.length === 0) return
-    const success = events.flatMap(({ type, kv }) => {
-      if (kv === undefined) return []
-      if (type === 'PUT') return [RequestOp.create({ requestPut: this.#copyOf(kv) })]
-      const requestDeleteRange = DeleteRangeRequest.create({ key: this.#newKey(kv.key) })
-      return [RequestOp.create({ requestDeleteRange })]
+  #reach(mirrored: number): void {
+    this.nextRevision = Math.max(this.nextRevision, mirrored + 1)
+  }
+
+  #renamed(entry: Entry): Entry {
+    const { from, to } = this.#options.prefixes
+    return { ...entry, key: to + entry.key.slice(from.length) }
+  }
+}
+
+/**
+ * Puts all copies or, given the destination's keys, writes only the difference. A leased key there
+ * is never deleted: it belongs to a running client of the destination, not to a mirror.
+ */
+async function* writesOf(
+  copies: AsyncIterable<Page>,
+  existing: AsyncIterable<Page> | undefined,
+): AsyncGenerator<readonly Write[], void, void> {
+  if (existing === undefined) {
+    for await (const { entries } of copies) yield entries.map(putOf)
+    return
+  }
+  for await (const { pairs } of pairsOf(copies, existing)) {
+    yield pairs.flatMap(({ key, old: copy, current }) => {
+      const isUnleased = current?.lease === NO_LEASE
+      if (copy === undefined) return isUnleased ? { key, wanted: undefined } : []
+      return isUnleased && current.value === copy.value ? [] : putOf(copy)
     })
-    // A revision stays atomic. A tenant's rate limit admits it after a delay.
-    const send = () => this.#options.to.call(METHODS.txn, TxnRequest.create({ success }))
-    await retryThrottled(send, { writeCount: 1, sleep })
-    this.total += events.length
-  }
-
-  #copyOf({ key, value }: KeyValue): PutRequest {
-    return PutRequest.create({ key: this.#newKey(key), value, lease: NO_LEASE })
-  }
-
-  #newKey(key: Uint8Array): Uint8Array {
-    return Buffer.concat([this.#newPrefix, key.subarray(this.#prefix.length)])
   }
 }
