@@ -32,7 +32,7 @@ steps:
       etcdctl doctor > findings || true
       cat findings
       if grep -q promote findings; then exit 1; fi
-    prints: 'Members: …s1 (learner).'
+    prints: 'Members: …s1 (learner)…'
   - before: etcdutl rescue
     hosts: s1
     retry: true
