@@ -30,7 +30,12 @@ export const LAYERS: readonly Layer[] = [
     'ports only',
     "the WAL, snapshot files, etcd's bbolt format, segments, the backend",
   ),
-  layer(4, 'key-restore', '', 'the engine of `etcdctl restore`, which the console also runs'),
+  layer(
+    4,
+    'key-restore',
+    '',
+    'bulk reads and writes, restores and key files, for `etcdctl` and the console',
+  ),
   layer(4, 'runtime', '', 'V8 flags, forced garbage collection, undocumented Node.js APIs'),
   layer(5, 'platform', '', 'the real ports: file system, LevelDB, logging, TLS, password hashing'),
   layer(5, 'net', '', 'HTTP/1, HTTP/2, gRPC and the peer protocol'),
