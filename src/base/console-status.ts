@@ -8,6 +8,11 @@ export interface ConsoleStatus {
   /** Omitted while the member serves clients. */
   readonly inactiveReason?: InactiveReason | undefined
   readonly isLearner: boolean
+  /**
+   * Whether the user in the query's `user` was created without a password, which no v3 call reveals
+   * while authentication is disabled. Omitted while it is enabled.
+   */
+  readonly hasNoPassword?: boolean | undefined
   /** The other voters. Empty if authentication is enabled, because only users may list members. */
   readonly voters: readonly Readonly<{ name: string; clientUrls: readonly string[] }>[]
 }

@@ -5,12 +5,13 @@ import { ConsolePage } from './console-page.js'
 /** Registers `/console/`, subject to the common access rules. */
 export function registerConsoleRoutes(
   app: FastifyInstance,
-  source: { consoleStatus(): ConsoleStatus },
+  source: { consoleStatus(user?: string): ConsoleStatus },
   page = new ConsolePage(),
 ): void {
-  app.get('/console/status', (_request, reply) =>
-    reply.header('Cache-Control', 'no-store').send(source.consoleStatus()),
-  )
+  app.get('/console/status', (request, reply) => {
+    const user = new URLSearchParams(request.url.split('?')[1]).get('user') ?? undefined
+    return reply.header('Cache-Control', 'no-store').send(source.consoleStatus(user))
+  })
   app.all('/console/*', (request: FastifyRequest, reply: FastifyReply) => {
     const { '*': name = '' } = request.params as Readonly<Record<string, string>>
     reply.hijack()

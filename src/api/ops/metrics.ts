@@ -49,6 +49,7 @@ export class Metrics {
   /** The families that are not in `#registry`. */
   readonly #unregistered: readonly SeriesFamily[]
   readonly #onScrape: (() => void)[] = []
+  readonly #requestCounters = new Map<'v2' | 'v3', () => number>()
   #scrapesInFlight = 0
   /** Concurrent scrapes share one rendering, which takes about a megabyte while it runs. */
   readonly #renders = new SingleFlight<Promise<string>>((done) => {
@@ -79,6 +80,16 @@ export class Metrics {
   /** Registers a callback that updates metrics before each scrape. */
   onScrape(update: () => void): void {
     this.#onScrape.push(update)
+  }
+
+  /** Sets the source of an API's request count, which is not a series until a scrape. */
+  countRequests(api: 'v2' | 'v3', read: () => number): void {
+    this.#requestCounters.set(api, read)
+  }
+
+  /** The client requests of all APIs so far. Each message of a stream is a request. */
+  get requestCount(): number {
+    return [...this.#requestCounters.values()].reduce((sum, read) => sum + read(), 0)
   }
 
   /** Returns a function that removes the callbacks that are added from now. */

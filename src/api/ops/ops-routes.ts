@@ -39,7 +39,7 @@ export interface OpsSource extends HealthSource {
   mayReadTenants?(request: IncomingMessage): boolean
   /** The fields of `/debug/vars` other than `cmdline`. */
   debugVars(): Readonly<Record<string, unknown>>
-  consoleStatus(): ConsoleStatus
+  consoleStatus(user?: string): ConsoleStatus
 }
 
 function getOnly(

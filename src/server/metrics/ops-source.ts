@@ -62,11 +62,15 @@ export function createEarlyOpsSource(
       const member = currentMember()
       return member === undefined ? {} : debugVars(member)
     },
-    consoleStatus: () => {
+    consoleStatus: (user) => {
       const member = currentMember()
       const reason = inactiveReason()
       const voters = member === undefined ? [] : publicVoters(member, reason)
-      return { inactiveReason: reason, isLearner: member?.isLearner === true, voters }
+      const isLearner = member?.isLearner === true
+      const isPublic =
+        user !== undefined && reason === undefined && member?.auth.isEnabled === false
+      const hasNoPassword = isPublic ? member.auth.user(user)?.noPassword : undefined
+      return { inactiveReason: reason, isLearner, hasNoPassword, voters }
     },
     onHealthChecked: (isHealthy, output) => {
       metrics.add(isHealthy ? 'etcd_server_health_success' : 'etcd_server_health_failures')

@@ -127,6 +127,12 @@ export class RpcCounts implements RpcObserver {
     }
   }
 
+  /** The request messages of all methods so far. */
+  get receivedCount(): number {
+    this.#collectThreadCounts()
+    return [...this.#methods.values()].reduce((sum, { received }) => sum + received, 0)
+  }
+
   /** Copies the counts. Every call must pass the same `metrics`. */
   writeTo(metrics: Metrics): void {
     this.#collectThreadCounts()
@@ -242,6 +248,7 @@ export function feedMetrics(
     'etcd_server_quota_backend_bytes',
     Number.isFinite(member.settings.quotaBytes) ? member.settings.quotaBytes : 0,
   )
+  metrics.countRequests('v3', () => rpc.receivedCount)
   const writeTenants = tenantMetricsWriter(metrics)
   const { settings } = member
   metrics.set('etcd_server_heartbeat_interval_seconds', settings.tickMs / 1000)

@@ -7,6 +7,7 @@ export function v2RequestMetrics(metrics: Metrics): KeyMetrics {
   const received = new Map<string, number>()
   const durations = new Map<string, PlainHistogram>()
   let waitCount = 0
+  metrics.countRequests('v2', () => [...received.values()].reduce((sum, one) => sum + one, 0))
   metrics.onScrape(() => {
     metrics.set('etcd_debugging_store_watch_requests_total', waitCount)
     for (const [method, count] of received) {

@@ -26,7 +26,8 @@ class BucketGrowth {
     this.#read = read
   }
 
-  take(): { readonly count: number; readonly p99Micros: number | undefined } {
+  /** The p99 latency in microseconds; undefined = nothing was counted. */
+  take(): number | undefined {
     const series = this.#read()
     const bounds = series[0]?.histogram.bounds ?? []
     // Plain loops, because even an idle member runs this for every bucket of every series.
@@ -39,18 +40,19 @@ class BucketGrowth {
     const count = total - (this.#before?.get(Number.POSITIVE_INFINITY) ?? 0)
     const seconds = count > 0 ? quantileBetween(this.#before, now, P99) : undefined
     this.#before = now
-    return { count, p99Micros: seconds === undefined ? undefined : seconds * 1e6 }
+    return seconds === undefined ? undefined : seconds * 1e6
   }
 }
 
 /** Derives samples from the existing metrics, so it adds no cost to requests. */
 export class ChartSampler {
   readonly #parts: SampledParts
-  readonly #requests: BucketGrowth
+  readonly #metrics: Metrics
   readonly #writes: BucketGrowth
   readonly #ranges: BucketGrowth
   readonly #fsyncs: BucketGrowth
   #lastMs: number
+  #requestCount: number
 
   constructor(metrics: Metrics, parts: SampledParts, nowMs: number) {
     const growth = (name: MetricName, types?: readonly unknown[]): BucketGrowth => {
@@ -62,7 +64,8 @@ export class ChartSampler {
     }
     this.#parts = parts
     this.#lastMs = nowMs
-    this.#requests = growth(REQUESTS)
+    this.#metrics = metrics
+    this.#requestCount = metrics.requestCount
     this.#writes = growth(REQUESTS, WRITES)
     this.#ranges = growth(REQUESTS, ['Range'])
     this.#fsyncs = growth('etcd_disk_wal_fsync_duration_seconds')
@@ -73,13 +76,16 @@ export class ChartSampler {
     const { longestRoundTripMs } = this.#parts.transport
     const elapsedMs = nowMs - this.#lastMs
     this.#lastMs = nowMs
-    const { count } = this.#requests.take()
+    const { requestCount } = this.#metrics
+    // The counters start again if the member is reopened within its process.
+    const count = Math.max(0, requestCount - this.#requestCount)
+    this.#requestCount = requestCount
     return {
       // The timer may fire late, so scale the count to one interval.
       requests: elapsedMs > 0 ? (count * SAMPLE_INTERVAL_MS) / elapsedMs : undefined,
-      writeMicros: this.#writes.take().p99Micros,
-      rangeMicros: this.#ranges.take().p99Micros,
-      fsyncMicros: this.#fsyncs.take().p99Micros,
+      writeMicros: this.#writes.take(),
+      rangeMicros: this.#ranges.take(),
+      fsyncMicros: this.#fsyncs.take(),
       roundTripMicros: longestRoundTripMs && longestRoundTripMs * 1000,
       storeKibibytes: backend.sizeBytes / 1024,
       watchers: hub.watcherCount,

@@ -1,8 +1,8 @@
 // Goal: each command prints the same bytes as etcd's. Method: a session on an in-process member; an
 // interop test verifies the expected texts against etcdctl 3.5.
 
-import { existsSync, mkdirSync, mkdtempSync, rmSync } from 'node:fs'
-import { type AddressInfo, createServer, type Socket } from 'node:net'
+import { existsSync, mkdirSync, mkdtempSync, readdirSync, rmSync } from 'node:fs'
+import { type AddressInfo, connect, createServer, type Socket } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, beforeAll, expect, test } from 'vitest'
@@ -375,4 +375,25 @@ test('a large result is written in chunks', async () => {
   await runEtcdctl(['get', 'p', '--prefix', '--print-value-only'], { console, environment })
   expect(console.stdout).toBe(`${value}\n`.repeat(5))
   expect(parts).toEqual(Array(5).fill(50_001))
+})
+
+test('snapshot save keeps no file that differs from its checksum', async () => {
+  await ctl(['put', 'corrupted-in-transit', ''])
+  const relay = createServer((client) => {
+    const upstream = connect(Number(new URL(member.url).port), '127.0.0.1')
+    for (const socket of [client, upstream]) socket.on('error', () => undefined)
+    client.pipe(upstream).on('data', (bytes: Buffer) => {
+      client.write(bytes.toString('latin1').replaceAll('in-transit', 'IN-TRANSIT'), 'latin1')
+    })
+    client.on('close', () => upstream.destroy())
+  })
+  await new Promise<void>((resolve) => relay.listen(0, '127.0.0.1', resolve))
+  const directory = mkdtempSync(join(tmpdir(), 'etcdctl-'))
+  const { code, stderr } = await ctl(['snapshot', 'save', join(directory, 'backup.db')], '', {
+    ETCDCTL_ENDPOINTS: `127.0.0.1:${(relay.address() as AddressInfo).port}`,
+  })
+  relay.close()
+  expect([code, readdirSync(directory)]).toEqual([5, []])
+  expect(stderr).toContain('does not match its sha256 checksum')
+  rmSync(directory, { recursive: true })
 })

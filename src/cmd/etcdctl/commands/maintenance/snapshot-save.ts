@@ -1,5 +1,6 @@
 import { writeFileSync } from 'node:fs'
 import type { FileHandle } from 'node:fs/promises'
+import { TrailingChecksum } from '../../../../base/bytes/trailing-checksum.js'
 import { humanSize } from '../../../../base/format/human-size.js'
 import { badArguments, CommandFailure, EXIT, goFailure } from '../../../../cli/command-failure.js'
 import { progressLine } from '../../../../cli/progress-line.js'
@@ -20,7 +21,7 @@ const FILE_MODE = 0o600
 const failed = (text: string, cause?: unknown): CommandFailure =>
   new CommandFailure(text, EXIT.interrupted, cause)
 
-/** Saves a snapshot of one member. The file gets its final name only when it is complete. */
+/** Saves a snapshot of one member. The file gets its final name only after its checksum matched. */
 export async function saveSnapshot(session: Session): Promise<void> {
   const [path, ...more] = session.args
   if (path === undefined || more.length > 0) {
@@ -103,6 +104,8 @@ async function download(
     const timeoutMs = flags.isGiven('command-timeout') ? flags.number('command-timeout') : undefined
     const responses = responsesOf(session, client, timeoutMs === undefined ? {} : { timeoutMs })
     session.log('info', 'fetching snapshot', { endpoint })
+    const { createHash } = process.getBuiltinModule('node:crypto')
+    const checksum = new TrailingChecksum(createHash('sha256'))
     let bytes = 0
     let from = ''
     for await (const { blob, remainingBytes, version } of responses) {
@@ -113,12 +116,19 @@ async function download(
       } catch (error) {
         throw failed(goFailure('write', file, error).message, error)
       }
+      checksum.add(blob)
       bytes += blob.length
       from = version
       progress.show(bytes, bytes + remainingBytes)
     }
     if (bytes % PAGE_BYTES !== HASH_BYTES) {
       throw failed(`sha256 checksum not found [bytes: ${bytes}]`)
+    }
+    if (!checksum.matches()) {
+      throw failed(
+        `the snapshot from ${endpoint} does not match its sha256 checksum, so it was not saved; ` +
+          'try again, or use another member',
+      )
     }
     await handle.sync()
     const took = `${((performance.now() - startedMs) / 1000).toFixed(1)}s`
