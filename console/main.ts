@@ -1,18 +1,23 @@
+import { failureText } from '../src/base/failure-text.js'
 import { countOf } from '../src/base/format/count-text.js'
 import { readAddress, writeAddress } from './data/address.js'
+import { timeText } from './data/format-numbers.js'
 import { nameText } from './data/user-name.js'
-import { jobsOf } from './jobs/job-list.js'
+import { jobPanelOf } from './jobs/job-panel.js'
 import type { MemberListResponse } from './member/messages.js'
-import { button, h } from './page/elements.js'
-import { closeDialogs, showFormDialog } from './page/form-dialog.js'
+import { button, h, paragraph } from './page/elements.js'
+import { closeDialogs, isDialogOpen, showFormDialog } from './page/form-dialog.js'
+import { patch } from './page/patch.js'
 import { connectPreviewSwitch } from './page/preview-switch.js'
 import { Reachability } from './page/reachability.js'
+import type { Staleness } from './page/refresher.js'
+import { Refresher } from './page/refresher.js'
 import type { Session } from './page/session.js'
 import { Sessions } from './page/sessions.js'
 import { listenForShortcuts, showShortcuts } from './page/shortcuts.js'
 import {
+  explanationOf,
   isAborted,
-  messageOf,
   type Page,
   SIGN_IN_EVENT,
   type View,
@@ -24,15 +29,13 @@ import { createClusterView } from './views/cluster/cluster-view.js'
 import { createMaintenanceView } from './views/cluster/maintenance-view.js'
 import { createImportView } from './views/keys/import-view.js'
 import { createKeysView } from './views/keys/keys-view.js'
+import { sessionWatchOf } from './views/keys/session-watch.js'
 import { createSpaceView } from './views/keys/space-view.js'
 import { createWatchView } from './views/keys/watch-view.js'
 import { createLeasesView } from './views/leases-view.js'
 import { createV2View } from './views/v2/v2-view.js'
 
-/**
- * The views by their name in the URL: those in the menu of index.html, and `import`, which is
- * reached from `keys`.
- */
+/** The views by their name in the URL: those of the menu, and `import`, which `keys` links to. */
 const VIEWS: Readonly<Record<string, (options: ViewOptions) => View>> = {
   cluster: createClusterView,
   keys: createKeysView,
@@ -55,16 +58,25 @@ const slot = (id: string): HTMLElement => {
 }
 
 const reachability = new Reachability(slot('gone'), apiBaseUrl())
+const staleNotice = h('p', { class: 'state weak stale', role: 'alert', hidden: true })
+const refresher = new Refresher({
+  // With an expired token, a poll would replace the open dialog with the sign-in prompt.
+  isPaused: () => document.hidden || isDialogOpen(),
+  onStale: showStaleness,
+  onOverdue: () => void reachability.check(),
+})
 const sessions = new Sessions(
   {
     base: apiBaseUrl(),
-    onReachable: (isReachable) => reachability.report(isReachable),
+    onUnreachable: () => void reachability.check(),
     visibility: document,
   },
   render,
 )
 let page: Page = pageOf(sessions.current)
 let shown: { readonly name: string; readonly view: View; readonly end: AbortController } | undefined
+/** Aborts when the page is rendered again. */
+let rendering = new AbortController()
 /** Outlives the session whose jobs it reports. */
 const stoppedJobs = h('div', { role: 'alert' })
 let noticeTimer: ReturnType<typeof setTimeout> | undefined
@@ -84,6 +96,7 @@ function pageOf(session: Session): Page {
     session,
     sessions,
     calls: session.calls,
+    refresher,
     notify(text) {
       if (!isShown()) return
       slot('notice').textContent = text
@@ -92,26 +105,39 @@ function pageOf(session: Session): Page {
     },
     go(address, isNew = true) {
       if (!isShown()) return
-      if (location.hash !== address) closeDialogs()
+      const isSame = location.hash === address
+      if (!isSame) closeDialogs()
       // Avoids `location.hash`: if the page's URL contains a password, Firefox fires no event for
       // the first change.
-      if (isNew && location.hash !== address) history.pushState(null, '', address)
+      if (isNew && !isSame) history.pushState(null, '', address)
       else history.replaceState({ user: session.user }, '', address)
       show()
+      if (isSame) refresher.refresh()
     },
-    whenReachable: (callback, signal) => reachability.whenReachable(callback, signal),
   }
+}
+
+function showStaleness(stale: Staleness | undefined): void {
+  staleNotice.hidden = stale === undefined
+  if (stale === undefined) return
+  const cause = failureText(stale.cause ?? 'The member has not responded yet.')
+  patch(staleNotice, [
+    `The data below is from ${timeText(stale.readMs)}, and may be out of date. Cause: ${cause}`,
+  ])
 }
 
 /** Discards all that the page shows, and renders it again for the current session. */
 function render(): void {
   shown?.end.abort()
   shown = undefined
+  rendering.abort()
+  rendering = new AbortController()
   closeDialogs()
   for (const id of ['main', 'notice', 'user']) slot(id).replaceChildren()
   if (page.session !== sessions.current) {
-    if (page.session.user !== undefined) rememberPrefix(undefined)
-    reportStoppedJobs(jobsOf(page).runningCount)
+    if (page.session.user !== undefined) linkWatch(undefined)
+    reachability.others = []
+    reportStoppedJobs(jobPanelOf(page).list.runningCount)
     page = pageOf(sessions.current)
   }
   slot('main').append(stoppedJobs)
@@ -120,7 +146,8 @@ function render(): void {
   const quiet = { class: 'quiet' }
   if (user !== undefined)
     slot('user').append(nameText(user), ' ', button('Sign out', signOut, quiet))
-  if (!isSignedOut) showMemberName().catch(() => undefined)
+  if (!isSignedOut)
+    refresher.add({ signal: rendering.signal, read: readMemberNames, fail: () => undefined })
   offerV2().catch(() => undefined)
   show()
 }
@@ -153,7 +180,7 @@ async function signOut(): Promise<void> {
     warnings.length === 0 ||
     (await showFormDialog({
       title: 'Sign out and discard the unfinished work?',
-      text: warnings.map((warning) => h('p', {}, warning)),
+      text: warnings.map((warning) => paragraph(warning)),
       action: 'Sign out',
       isDangerous: true,
     }))
@@ -174,7 +201,12 @@ function show(): void {
     shown?.end.abort()
     const end = new AbortController()
     shown = { name, end, view: create({ page, signal: end.signal }) }
-    slot('main').replaceChildren(stoppedJobs, jobsOf(page).element, shown.view.element)
+    slot('main').replaceChildren(
+      stoppedJobs,
+      jobPanelOf(page).element,
+      staleNotice,
+      shown.view.element,
+    )
     scrollTo(0, 0)
     for (const item of slot('menu').querySelectorAll('a')) {
       if (readAddress(item.hash).view === name) {
@@ -183,22 +215,26 @@ function show(): void {
       } else item.removeAttribute('aria-current')
     }
   }
-  if (name === 'keys' || name === 'watch') rememberPrefix(parameters.prefix)
   shown.view.show(parameters)
+  if (name === 'keys' || name === 'watch') linkWatch(parameters.prefix)
 }
 
-/** Makes the Watch entry of the menu follow the prefix that the user is looking at. */
-function rememberPrefix(prefix: string | undefined): void {
-  slot('watch').setAttribute('href', writeAddress('watch', { prefix }))
+/** Points the menu at the running watch, or else at the prefix that the user is looking at. */
+function linkWatch(prefix: string | undefined): void {
+  const address = sessionWatchOf(sessions.current).address ?? writeAddress('watch', { prefix })
+  slot('watch').setAttribute('href', address)
 }
 
-/** Shows the name of the member that serves this page, if the user may read it. */
-async function showMemberName(): Promise<void> {
+/** Shows the name of this member. Every view polls it, so every view notices a frozen member. */
+async function readMemberNames(): Promise<void> {
   const { header, members = [] } = await page.calls.call<MemberListResponse>(
     'cluster/member/list',
     { linearizable: false },
   )
-  slot('member').textContent = members.find(({ ID }) => ID === header.member_id)?.name ?? ''
+  patch(slot('member'), [members.find(({ ID }) => ID === header.member_id)?.name])
+  reachability.others = members.flatMap(({ ID, name, isLearner, clientURLs: clientUrls = [] }) =>
+    ID === header.member_id || !name || isLearner === true ? [] : { name, clientUrls },
+  )
 }
 
 /** Not every member serves the v2 API. */
@@ -208,8 +244,9 @@ async function offerV2(): Promise<void> {
 }
 
 slot('menu').addEventListener('click', ({ target }) => {
-  // Browsers ignore a link to the current URL, so reload the view explicitly.
-  if (target instanceof HTMLAnchorElement && target.hash === location.hash && shown) show()
+  // Browsers ignore a link to the current URL, so refresh the view explicitly.
+  if (target instanceof HTMLAnchorElement && target.hash === location.hash && shown)
+    page.go(target.hash)
 })
 for (const skip of document.querySelectorAll('.skip')) {
   skip.addEventListener('click', (event) => {
@@ -224,10 +261,10 @@ document.addEventListener(SIGN_IN_EVENT, () => void sessions.signIn())
 connectPreviewSwitch(slot('previews') as HTMLInputElement)
 // Reports the errors of event handlers that nothing awaits.
 window.addEventListener('unhandledrejection', (event) => {
-  if (!isAborted(event.reason)) page.notify(messageOf(event.reason))
+  if (!isAborted(event.reason)) page.notify(explanationOf(event.reason))
 })
 slot('main').replaceChildren()
-void reachability.untilServing().then(() => {
+void reachability.check().then(() => {
   window.addEventListener('hashchange', () => {
     closeDialogs()
     show()

@@ -43,3 +43,6 @@ export function rateText(perSecond: number | undefined): string {
     ? countText(Math.round(perSecond))
     : perSecond.toFixed(1)
 }
+
+/** The local time of day, such as `14:05:09`. */
+export const timeText = (timeMs = Date.now()): string => new Date(timeMs).toTimeString().slice(0, 8)

@@ -2,6 +2,7 @@
  * The CodeMirror editor. It is bundled into a file of its own, which the page loads when a value is
  * first edited, so other modules may import only its types.
  */
+
 import { defaultKeymap, history, historyKeymap } from '@codemirror/commands'
 import { json } from '@codemirror/lang-json'
 import { yaml } from '@codemirror/lang-yaml'
@@ -15,7 +16,11 @@ import { type Diagnostic, linter, lintGutter } from '@codemirror/lint'
 import { Compartment, type Extension } from '@codemirror/state'
 import { EditorView, highlightSpecialChars, keymap, lineNumbers } from '@codemirror/view'
 import { tags } from '@lezer/highlight'
+import { isMap, isNode, isScalar, parseDocument } from 'yaml'
 import { type EditorLanguage, type SyntaxProblem, syntaxProblem } from './syntax-problem.js'
+
+/** For the import of YAML files. The editor's script has the package anyway. */
+export const yamlParser = { isMap, isNode, isScalar, parseDocument }
 
 export interface EditorOptions {
   readonly text: string

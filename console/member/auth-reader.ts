@@ -1,5 +1,6 @@
 import { type ByteString, fromBase64 } from '../../src/base/bytes/byte-string.js'
 import { type Tenant, tenantNameOf, tenantRole } from '../../src/core/auth/tenant-role.js'
+import type { Calls } from './lost-response.js'
 import type { MemberClient } from './member-client.js'
 import type { Permission } from './messages.js'
 import { readTenant } from './tenant-store.js'
@@ -29,12 +30,12 @@ export const PERMISSION_TYPES = {
   READWRITE: 'read and write',
 } as const
 
-export async function readUser(calls: MemberClient, name: string): Promise<UserEntry> {
+export async function readUser(calls: Calls, name: string): Promise<UserEntry> {
   const { roles = [] } = await calls.call<{ roles?: string[] }>('auth/user/get', { name })
   return { name, roles }
 }
 
-export async function readRole(calls: MemberClient, name: string): Promise<RoleEntry> {
+export async function readRole(calls: Calls, name: string): Promise<RoleEntry> {
   const { perm = [] } = await calls.call<{ perm?: Permission[] }>('auth/role/get', { role: name })
   const permissions = perm.map(({ permType = 'READ', key, range_end }) => ({
     type: PERMISSION_TYPES[permType],
@@ -44,8 +45,12 @@ export async function readRole(calls: MemberClient, name: string): Promise<RoleE
   return { name, permissions }
 }
 
+export const readAuthStatus = (calls: Calls) =>
+  calls.call<{ enabled?: boolean; authRevision?: string }>('auth/status')
+
 export interface AuthState {
   readonly isEnabled: boolean
+  readonly hasRootUser: boolean
   readonly users: readonly UserEntry[]
   /** Excludes the roles that store tenants. */
   readonly roles: readonly RoleEntry[]
@@ -54,12 +59,14 @@ export interface AuthState {
   readonly unread: number
 }
 
-/** All users, roles and tenants, which only root may see. */
-export async function readAuth(calls: MemberClient): Promise<AuthState> {
-  const { enabled = false } = await calls.call<{ enabled?: boolean }>('auth/status')
-  const { users = [] } = await calls.call<{ users?: string[] }>('auth/user/list')
+/** The users, roles and tenants whose name contains `search`, in any case. Needs the root role. */
+export async function readAuth(calls: Calls, search: string): Promise<AuthState> {
+  const matches = (name: string): boolean => name.toLowerCase().includes(search.toLowerCase())
+  const { enabled = false } = await readAuthStatus(calls)
+  const { users: userNames = [] } = await calls.call<{ users?: string[] }>('auth/user/list')
   const { roles: all = [] } = await calls.call<{ roles?: string[] }>('auth/role/list')
-  const names = all.flatMap((role) => tenantNameOf(role) ?? [])
+  const users = userNames.filter(matches)
+  const names = all.filter(matches).flatMap((role) => tenantNameOf(role) ?? [])
   const found = await Promise.all(
     names.slice(0, SHOWN_NAMES).map((name) => readTenant(calls, name)),
   )
@@ -67,13 +74,14 @@ export async function readAuth(calls: MemberClient): Promise<AuthState> {
   const tenantRoles = new Set(
     names.filter((_, at) => at >= SHOWN_NAMES || found[at] !== undefined).map(tenantRole),
   )
-  const roles = all.filter((role) => !tenantRoles.has(role))
+  const roles = all.filter((role) => matches(role) && !tenantRoles.has(role))
   const unread = [users, roles, names].reduce(
     (sum, { length }) => sum + Math.max(0, length - SHOWN_NAMES),
     0,
   )
   return {
     isEnabled: enabled,
+    hasRootUser: userNames.includes('root'),
     users: await Promise.all(users.slice(0, SHOWN_NAMES).map((name) => readUser(calls, name))),
     roles: await Promise.all(roles.slice(0, SHOWN_NAMES).map((name) => readRole(calls, name))),
     tenants: found.filter((tenant) => tenant !== undefined),

@@ -1,9 +1,9 @@
 /** Reads one member's busiest clients. The member that serves the console forwards the request. */
+
 import { BUSIEST_CLIENTS_LIMIT, type MemberClients } from '../../src/diagnosis/client-groups.js'
 import type { Client } from '../../src/wire/overviewpb.js'
 import type { MemberClient } from './member-client.js'
-
-export type ClientsOutcome = 'UNREACHABLE' | 'NOT_OFFERED' | 'NOT_SHARED'
+import type { Unreported } from './overview-reader.js'
 
 /** The gateway omits empty fields, and sends 64-bit numbers as strings. */
 interface GatewayClient {
@@ -24,7 +24,7 @@ interface GatewayClient {
 }
 
 interface ClientsResponse {
-  readonly outcome?: ClientsOutcome
+  readonly outcome?: Unreported
   readonly clients?: readonly GatewayClient[]
   readonly window_ms?: string
 }
@@ -57,7 +57,7 @@ export async function readClients(
   calls: Pick<MemberClient, 'call'>,
   { id, name }: Readonly<{ id: string; name: string }>,
   signal: AbortSignal,
-): Promise<ClientsOutcome | MemberClients> {
+): Promise<Unreported | MemberClients> {
   const request = { member_id: id, limit: BUSIEST_CLIENTS_LIMIT }
   const response = await calls.call<ClientsResponse>('overview/clients', request, signal)
   const { outcome, clients = [], window_ms = 0 } = response

@@ -3,6 +3,7 @@ import { type Alarm, alarmsOf } from '../data/cluster/alarms.js'
 import { type ClusterHealth, clusterHealth } from '../data/cluster/cluster-health.js'
 import type { Voters } from '../data/cluster/quorum.js'
 import { idName } from '../data/hex-ids.js'
+import type { Calls } from './lost-response.js'
 import type { MemberClient } from './member-client.js'
 import type { MemberEntry, MemberListResponse, StatusResponse } from './messages.js'
 
@@ -59,7 +60,7 @@ const sortKey = ({ name = '', ID }: MemberEntry): string => (name === '' ? `\uff
 
 /** Lists the members with a serializable read, which needs no quorum. */
 export async function readMembers(
-  calls: MemberClient,
+  calls: Calls,
   signal?: AbortSignal,
 ): Promise<readonly MemberEntry[]> {
   const request = { linearizable: false }

@@ -1,6 +1,6 @@
 /** Connects bulk reads and writes to the member's JSON gateway. */
 
-import { type ByteString, fromBase64, toBase64 } from '../../src/base/bytes/byte-string.js'
+import { fromBase64, toBase64 } from '../../src/base/bytes/byte-string.js'
 import {
   bytesOfWrite,
   type ConditionalWrite,
@@ -39,24 +39,20 @@ export const gatewayReader = (calls: Calls): RangeReader => ({
   },
 })
 
-/** `written` receives the keys that were written, or may have been. */
-export function gatewayStore(calls: RepeatingCalls, written?: Set<ByteString>): KeyStore {
+/** `onCommit` receives the revision of each transaction that was applied. */
+export function gatewayStore(
+  calls: RepeatingCalls,
+  onCommit?: (revision: number) => void,
+): KeyStore {
   return {
     ...gatewayReader(calls),
     concurrency: CONCURRENCY,
     get: async (keys) =>
       (await new KeyReader({ calls }).getAll(keys)).map((found) => found && entryOf(found)),
     async commit(writes) {
-      const note = (): void => {
-        for (const { key } of writes) written?.add(key)
-      }
-      const writer = new GuardedWriter(calls)
-      const revision = await writer.commit(writes.map(changeOf)).catch((error: unknown) => {
-        if (kindOf(error) === 'unknown') note()
-        throw error
-      })
+      const revision = await new GuardedWriter(calls).commit(writes.map(changeOf))
       if (revision === undefined) return undefined
-      note()
+      onCommit?.(Number(revision))
       return Number(revision)
     },
     bytesOf: bytesOfWrite,

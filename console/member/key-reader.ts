@@ -53,7 +53,11 @@ export class KeyReader {
       })
       const keys = kvs.map(({ key }) => fromBase64(key))
       const page = entriesOf(level, keys, more)
-      entries.push(...page.entries)
+      const revisions = new Map(keys.map((key, at) => [key, kvs[at]?.mod_revision]))
+      for (const entry of page.entries)
+        entries.push(
+          entry.kind === 'key' ? { ...entry, modRevision: revisions.get(entry.key) } : entry,
+        )
       next = page.next
       if (entries.length >= ENTRIES_PER_PAGE) break
     }
@@ -63,18 +67,16 @@ export class KeyReader {
   /** How many keys begin with each prefix. */
   async counts(prefixes: readonly ByteString[]): Promise<Map<ByteString, number>> {
     const counts = new Map<ByteString, number>()
-    const { calls, signal } = this.#options
     for (let at = 0; at < prefixes.length; at += COUNTS_PER_REQUEST) {
       const part = prefixes.slice(at, at + COUNTS_PER_REQUEST)
-      const responses = await readInParts(part, async (some) => {
-        const success = some.map((prefix) => ({
-          request_range: { ...this.#rangeOf(prefix), count_only: true },
-        }))
-        return (await calls.call<TxnResponse>('kv/txn', { success }, signal)).responses ?? []
-      })
-      part.forEach((prefix, index) => {
-        counts.set(prefix, Number(responses[index]?.response_range?.count ?? 0))
-      })
+      const ranges = part.map((prefix) => ({
+        key: toBase64(prefix || '\0'),
+        range_end: toBase64(prefixEnd(prefix)),
+        count_only: true,
+      }))
+      const responses = await this.#ranges(ranges)
+      for (const [index, prefix] of part.entries())
+        counts.set(prefix, Number(responses[index]?.count ?? 0))
     }
     return counts
   }
@@ -91,26 +93,24 @@ export class KeyReader {
     return (await this.#range({ key: toBase64(key), ...at })).kvs?.[0]
   }
 
-  /** Several keys with their values; undefined = the key does not exist. */
-  async getAll(keys: readonly ByteString[]): Promise<readonly (KeyValue | undefined)[]> {
-    const { calls, signal, revision, isSerializable: serializable = false } = this.#options
-    return readInParts(keys, async (part) => {
-      const success = part.map((key) => ({
-        request_range: { key: toBase64(key), serializable, revision },
-      }))
-      const { responses = [] } = await calls.call<TxnResponse>('kv/txn', { success }, signal)
-      return responses.map(({ response_range }) => response_range?.kvs?.[0])
-    })
+  /** The revision of a key's last change, without its value; undefined = it does not exist. */
+  async modRevisionOf(key: ByteString): Promise<string | undefined> {
+    return (await this.#range({ key: toBase64(key), keys_only: true })).kvs?.[0]?.mod_revision
   }
 
-  #rangeOf(prefix: ByteString): Readonly<Record<string, unknown>> {
-    const { revision, isSerializable = false } = this.#options
-    return {
-      serializable: isSerializable,
-      key: toBase64(prefix === '' ? '\0' : prefix),
-      range_end: toBase64(prefixEnd(prefix)),
-      ...(revision !== undefined && { revision }),
-    }
+  /** Several keys with their values; undefined = the key does not exist. */
+  async getAll(keys: readonly ByteString[]): Promise<readonly (KeyValue | undefined)[]> {
+    const responses = await this.#ranges(keys.map((key) => ({ key: toBase64(key) })))
+    return responses.map((response) => response?.kvs?.[0])
+  }
+
+  #ranges(requests: readonly object[]): Promise<readonly (RangeResponse | undefined)[]> {
+    const { calls, signal, revision, isSerializable: serializable = false } = this.#options
+    return readInParts(requests, async (part) => {
+      const success = part.map((one) => ({ request_range: { ...one, serializable, revision } }))
+      const { responses = [] } = await calls.call<TxnResponse>('kv/txn', { success }, signal)
+      return responses.map(({ response_range }) => response_range)
+    })
   }
 
   #range(request: Readonly<Record<string, unknown>>): Promise<RangeResponse> {

@@ -1,8 +1,14 @@
-import { type ByteString, fromBase64 } from '../../src/base/bytes/byte-string.js'
+import { type ByteString, fromBase64, toBase64 } from '../../src/base/bytes/byte-string.js'
 import { GuardedWriter } from './guarded-writer.js'
 import { KeyReader } from './key-reader.js'
-import { type Calls, FOREGROUND_TIMEOUT_MS, RepeatingCalls } from './lost-response.js'
-import type { KeyValue } from './messages.js'
+import {
+  type Calls,
+  FOREGROUND_TIMEOUT_MS,
+  isLost,
+  RepeatingCalls,
+  UnknownOutcome,
+} from './lost-response.js'
+import type { KeyValue, TxnResponse } from './messages.js'
 
 /** The outcome of a write that applies only if the key is unchanged since it was read. */
 export type WriteOutcome =
@@ -17,10 +23,12 @@ export type WriteOutcome =
 export class KeyWriter {
   readonly #writer: GuardedWriter
   readonly #reader: KeyReader
+  readonly #calls: Calls
 
   /** After `signal` has aborted, no write is repeated. */
   constructor(calls: Calls, signal?: AbortSignal) {
     const repeating = new RepeatingCalls(calls, { signal, timeoutMs: FOREGROUND_TIMEOUT_MS })
+    this.#calls = repeating
     this.#writer = new GuardedWriter(repeating)
     this.#reader = new KeyReader({ calls: repeating })
   }
@@ -43,5 +51,17 @@ export class KeyWriter {
   async delete(key: ByteString, seenRevision: string): Promise<boolean> {
     const revision = await this.#writer.commit([{ key, seenRevision }])
     return revision !== undefined || (await this.#reader.get(key)) === undefined
+  }
+
+  /** Like `delete`, whatever the key's version is by now. False = it was deleted and created again. */
+  async deleteAnyVersion(key: ByteString, create_revision: string): Promise<boolean> {
+    const compare = [{ target: 'CREATE', result: 'EQUAL', key: toBase64(key), create_revision }]
+    const success = [{ request_delete_range: { key: toBase64(key) } }]
+    try {
+      const { succeeded } = await this.#calls.call<TxnResponse>('kv/txn', { compare, success })
+      return succeeded === true || (await this.#reader.get(key)) === undefined
+    } catch (error) {
+      throw isLost(error) ? new UnknownOutcome(error) : error
+    }
   }
 }

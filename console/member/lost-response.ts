@@ -1,4 +1,5 @@
 /** Repeats requests whose response was lost. */
+import { failureText } from '../../src/base/failure-text.js'
 import { CallFailure, type MemberClient } from './member-client.js'
 
 /** Calls methods of the gateway. */
@@ -18,8 +19,7 @@ export class UnknownOutcome extends Error {
   override readonly name = 'UnknownOutcome'
 
   constructor(cause: unknown, advice = 'Try again to find out.') {
-    const reason = cause instanceof Error ? cause.message : String(cause)
-    super(`The outcome is unknown. ${advice} Cause: ${reason}`, { cause })
+    super(`The outcome is unknown. ${advice} Cause: ${failureText(cause)}`, { cause })
   }
 }
 

@@ -37,7 +37,8 @@ export interface MemberClientOptions {
   readonly signal?: AbortSignal
   /** Resolves when the user has a new token, or `signal` has aborted. Default: calls just fail. */
   readonly signIn?: (() => Promise<void>) | undefined
-  readonly onReachable?: (isReachable: boolean) => void
+  /** Called when a request gets no response from the member. */
+  readonly onUnreachable?: () => void
   /** Explains why a request timed out; undefined = the member does not know. */
   readonly explainDelay?: () => Promise<string | undefined>
   readonly visibility?: Visibility
@@ -89,15 +90,6 @@ export class MemberClient {
     return { user: name, token: parseResponse<{ token?: string }>(text).token }
   }
 
-  /** Prompts for a sign-in if that resolves `error`, and resolves after it. Otherwise, rethrows. */
-  async signInAfter(error: unknown): Promise<void> {
-    const { signIn, signal } = this.#options
-    signal?.throwIfAborted()
-    const needsUser = error instanceof CallFailure && error.kind === 'sign-in'
-    if (!needsUser || signIn === undefined) throw error
-    await signIn()
-  }
-
   /** Calls a method of the gateway; `path` is what follows `/v3/`. */
   async call<Result>(path: string, body: Json = {}, signal?: AbortSignal): Promise<Result> {
     const response = await this.#authorized(path, body, signal)
@@ -129,6 +121,11 @@ export class MemberClient {
    */
   watch(request: WatchRequest, signal: AbortSignal): AsyncGenerator<WatchResponse, void, void> {
     return this.#watches.watch(request, this.#scoped(signal))
+  }
+
+  /** Asks for a progress notification. A member ignores that while a watch is catching up. */
+  requestProgress(): void {
+    this.#watches.requestProgress()
   }
 
   /** Fetches `/metrics`. With authentication enabled, the series of tenants need the token. */
@@ -166,9 +163,11 @@ export class MemberClient {
       if (response.ok) return response
       const failure = failureOf(response.status, await textOf(response))
       if (failure.kind === 'late' && !NEED_NO_QUORUM.has(path)) throw await this.#explained(failure)
-      if (failure.kind !== 'sign-in' || credentials !== undefined) throw failure
+      const { signIn } = this.#options
+      this.#options.signal?.throwIfAborted()
+      if (failure.kind !== 'sign-in' || credentials !== undefined || !signIn) throw failure
       // Another call may have signed in meanwhile.
-      if (token === this.token || this.token === undefined) await this.signInAfter(failure)
+      if (token === this.token || this.token === undefined) await signIn()
     }
   }
 
@@ -189,11 +188,11 @@ export class MemberClient {
       const headers = { [CREDENTIALS_HEADER]: '', ...init.headers }
       const url = new URL(path, this.#options.base)
       const response = await fetch(url, { ...init, headers, signal, ...FETCH_OPTIONS })
-      this.#options.onReachable?.(![502, 504].includes(response.status))
+      if ([502, 504].includes(response.status)) this.#options.onUnreachable?.()
       return response
     } catch (error) {
       if (signal.aborted && !isTimeout(signal.reason)) throw error
-      this.#options.onReachable?.(false)
+      this.#options.onUnreachable?.()
       throw new CallFailure('unreachable', 'The member is not responding.')
     }
   }

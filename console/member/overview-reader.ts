@@ -4,8 +4,8 @@ import { type ByteString, fromBase64, toBase64 } from '../../src/base/bytes/byte
 import { observationOf, type RevisionObservation } from '../../src/key-restore/revision-times.js'
 import type { HistoryResponse } from '../data/cluster/history.js'
 import type { FolderUsage } from '../data/keys/space-usage.js'
+import { readMembers } from './cluster-reader.js'
 import type { MemberClient } from './member-client.js'
-import type { MemberListResponse } from './messages.js'
 
 export const readHistory = (
   calls: MemberClient,
@@ -24,8 +24,7 @@ export async function readRevisionObservations(
   calls: MemberClient,
   signal: AbortSignal,
 ): Promise<RevisionObservation[][]> {
-  const list = { linearizable: false }
-  const { members = [] } = await calls.call<MemberListResponse>('cluster/member/list', list, signal)
+  const members = await readMembers(calls, signal)
   const read = async (id: string): Promise<RevisionObservation[]> => {
     const sentMs = Date.now()
     const response = await calls.call<RevisionsResponse>(
@@ -54,10 +53,11 @@ export interface SlowRequest {
   readonly hasFailed: boolean
 }
 
-export type SlowRequestsOutcome = 'UNREACHABLE' | 'NOT_OFFERED' | 'NOT_SHARED'
+/** Why a member's report is missing. */
+export type Unreported = 'UNREACHABLE' | 'NOT_OFFERED' | 'NOT_SHARED'
 
 interface SlowRequestsResponse {
-  readonly outcome?: SlowRequestsOutcome
+  readonly outcome?: Unreported
   readonly requests?: readonly Readonly<{
     type: string
     key?: string
@@ -75,7 +75,7 @@ export async function readSlowRequests(
   calls: MemberClient,
   id: string,
   signal: AbortSignal,
-): Promise<SlowRequestsOutcome | readonly SlowRequest[]> {
+): Promise<Unreported | readonly SlowRequest[]> {
   const path = 'overview/slow-requests'
   const response = await calls.call<SlowRequestsResponse>(path, { member_id: id }, signal)
   if (response.outcome !== undefined) return response.outcome

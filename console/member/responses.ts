@@ -27,7 +27,8 @@ const UNAUTHENTICATED = 16
 const NEEDS_SIGN_IN = /user name is empty|revision of auth store is old|invalid auth token/
 /** The last message that a stopping member sends to its watchers. */
 const IS_STOPPING = /^etcdserver: server stopped/
-const IS_OUTAGE = /^etcdserver: (?:request timed out|no leader|the disk of this member is full)/
+const IS_OUTAGE =
+  /^etcdserver: (?:request timed out|no leader|leader changed|the disk of this member is full)/
 
 interface ErrorBody {
   readonly code?: number

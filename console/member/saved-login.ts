@@ -101,7 +101,8 @@ export class SavedLogin {
   }
 }
 
-function ignoringErrors<Result>(access: () => Result): Result | undefined {
+/** Runs an access to the browser's storage, which throws if site data is blocked or full. */
+export function ignoringErrors<Result>(access: () => Result): Result | undefined {
   try {
     return access()
   } catch {

@@ -10,13 +10,12 @@ import {
   tenantRole,
 } from '../../src/core/auth/tenant-role.js'
 import type { Permission as RolePermission } from '../../src/wire/mvccpb.js'
-import type { MemberClient } from './member-client.js'
+import type { Calls } from './lost-response.js'
 import type { Permission } from './messages.js'
 
-async function permissionsOf(calls: MemberClient, name: string): Promise<RolePermission[]> {
-  const { perm = [] } = await calls.call<{ perm?: Permission[] }>('auth/role/get', {
-    role: tenantRole(name),
-  })
+async function permissionsOf(calls: Calls, name: string): Promise<RolePermission[]> {
+  const role = tenantRole(name)
+  const { perm = [] } = await calls.call<{ perm?: Permission[] }>('auth/role/get', { role })
   return perm.map(({ permType = 'READ', key, range_end }) => ({
     permType,
     key: toBytes(fromBase64(key)),
@@ -25,11 +24,11 @@ async function permissionsOf(calls: MemberClient, name: string): Promise<RolePer
 }
 
 /** Undefined = the role has no tenant settings. */
-export const readTenant = async (calls: MemberClient, name: string): Promise<Tenant | undefined> =>
+export const readTenant = async (calls: Calls, name: string): Promise<Tenant | undefined> =>
   tenantOf(name, await permissionsOf(calls, name))
 
 /** Grants the new settings before revoking the old ones, so the tenant always has settings. */
-export async function updateTenant(calls: MemberClient, tenant: Tenant): Promise<void> {
+export async function updateTenant(calls: Calls, tenant: Tenant): Promise<void> {
   const role = tenantRole(tenant.name)
   const { grant, revoke } = tenantChange(tenant, await permissionsOf(calls, tenant.name))
   const perm = { permType: grant.permType, key: toBase64(fromBytes(grant.key)) }
@@ -38,7 +37,7 @@ export async function updateTenant(calls: MemberClient, tenant: Tenant): Promise
     await calls.call('auth/role/revoke', { role, key: toBase64(fromBytes(key)) })
 }
 
-export async function addTenant(calls: MemberClient, tenant: Tenant): Promise<void> {
+export async function addTenant(calls: Calls, tenant: Tenant): Promise<void> {
   const { name } = tenant
   const { roles = [] } = await calls.call<{ roles?: string[] }>('auth/role/list')
   const names = roles.flatMap((role) => tenantNameOf(role) ?? [])
@@ -52,5 +51,5 @@ export async function addTenant(calls: MemberClient, tenant: Tenant): Promise<vo
   await updateTenant(calls, tenant)
 }
 
-export const removeTenant = (calls: MemberClient, name: string): Promise<unknown> =>
+export const removeTenant = (calls: Calls, name: string): Promise<unknown> =>
   calls.call('auth/role/delete', { role: tenantRole(name) })

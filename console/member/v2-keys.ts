@@ -124,6 +124,11 @@ export class V2Keys {
   }
 
   async #send({ method, path, query, body }: V2Request, signal?: AbortSignal): Promise<V2Node> {
+    // A browser would resolve these names, and request another endpoint.
+    if (/(^|\/)\.\.?(\/|$)/.test(path))
+      throw new Error(
+        'A v2 key cannot have “.” or “..” as a part of its path. Choose another name.',
+      )
     const encodedPath = path.split('/').map(encodeURIComponent).join('/')
     const credentials = this.#usesToken ? this.#options.calls.token : this.#authorization
     const { status, text } = await this.#options.calls.page(

@@ -78,6 +78,11 @@ export class WatchSocket {
     return new ReadableStream(source, { highWaterMark: BUFFERED_MAX })
   }
 
+  /** Once all watches have caught up, each gets a response with no events and the revision. */
+  requestProgress(): void {
+    if (this.isOpen) this.#socket.send('{"progress_request":{}}')
+  }
+
   #onMessage(text: string): void {
     let response: WatchResponse
     try {
@@ -87,6 +92,10 @@ export class WatchSocket {
       return
     }
     const id = response.watch_id ?? '0'
+    if (id === NO_WATCH && response.created !== true && response.canceled !== true) {
+      for (const watcher of this.#watchers.values()) watcher.enqueue(response)
+      return
+    }
     const watcher = response.created === true ? this.#pending.shift() : this.#watchers.get(id)
     if (watcher === undefined) return
     if (this.#cancelled.has(watcher)) {

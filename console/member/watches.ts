@@ -61,6 +61,11 @@ export class Watches {
     else yield* readStream(socket.watch(request), signal)
   }
 
+  /** Has no effect on watches over HTTP streams. */
+  requestProgress(): void {
+    void this.#socket?.opened.then((socket) => socket?.requestProgress())
+  }
+
   /** Returns the current user's socket, and reconnects if it has closed. */
   async #open(): Promise<WatchSocket | undefined> {
     const token = this.#options.token()

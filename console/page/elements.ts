@@ -16,6 +16,8 @@ export function h<Tag extends keyof HTMLElementTagNameMap>(
     if (typeof value === 'function') element.addEventListener(name, value)
     else element.setAttribute(name, value === true ? '' : String(value))
   }
+  // No form of the console leaves the page.
+  if (tag === 'form') element.addEventListener('submit', (event) => event.preventDefault())
   element.append(...present(children))
   return element
 }
@@ -31,15 +33,60 @@ export function svg(tag: string, attributes: Attributes, ...children: readonly N
   return element
 }
 
+export const paragraph = (...children: readonly Child[]): HTMLElement => h('p', {}, ...children)
+
+export const warning = (...children: readonly Child[]): HTMLElement =>
+  h('p', { class: 'state weak' }, ...children)
+
+/** A row of controls. */
+export const bar = (...children: readonly Child[]): HTMLElement =>
+  h('div', { class: 'bar' }, ...children)
+
+/** The heading of a card, with controls at its end. */
+export const titleBar = (title: string, ...controls: readonly Child[]): HTMLElement =>
+  h('div', { class: 'bar title' }, h('h2', {}, title), ...controls)
+
+export const card = (title: string, ...children: readonly Child[]): HTMLElement =>
+  h('section', { class: 'card', 'data-key': title }, h('h2', {}, title), ...children)
+
 /** A term and its value, for a description list. */
 export const fact = (name: string, ...value: readonly Child[]): HTMLElement =>
   h('div', { class: 'fact' }, h('dt', {}, name), h('dd', {}, ...value))
 
-export const button = (
+/** The buttons whose action is asynchronous, and whether it is still running. */
+const runningActions = new WeakMap<object, boolean>()
+
+/**
+ * If `onClick` returns a promise, the button ignores clicks until that has settled, and also the
+ * rest of a double click. So no action starts twice. The button stays focusable meanwhile.
+ */
+export function button(
   text: string,
-  onClick: (event: Event) => unknown,
+  onClick: () => unknown,
   attributes: Attributes = {},
-): HTMLButtonElement => h('button', { type: 'button', click: onClick, ...attributes }, text)
+): HTMLButtonElement {
+  const element = h('button', { type: 'button', ...attributes }, text)
+  // A property, so that `patch` can hand it to the button that is already on the page.
+  element.onclick = ({ currentTarget, detail }) => {
+    const target = currentTarget ?? element
+    const isRunning = runningActions.get(target)
+    if (isRunning === true || (isRunning === false && detail > 1)) return
+    const action = onClick()
+    if (!(action instanceof Promise)) return
+    runningActions.set(target, true)
+    void action.finally(() => runningActions.set(target, false))
+  }
+  return element
+}
+
+/** Sets the identity by which `patch` recognizes an element of a list. */
+export function keyed(key: string, element: HTMLElement): HTMLElement {
+  element.dataset.key = key
+  return element
+}
+
+/** The attributes of an input for names and other literal text. */
+export const PLAIN_INPUT = { autocomplete: 'off', autocapitalize: 'off', spellcheck: 'false' }
 
 export const link = (text: string, href: string, attributes: Attributes = {}): HTMLAnchorElement =>
   h('a', { href, ...attributes }, text)

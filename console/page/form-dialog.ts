@@ -1,4 +1,5 @@
-import { button, type Child, h } from './elements.js'
+import { button, type Child, h, PLAIN_INPUT, paragraph } from './elements.js'
+import { explanationOf } from './view.js'
 
 export interface FormField {
   readonly name: string
@@ -13,6 +14,7 @@ export interface FormField {
 
 export interface FormDialogOptions {
   readonly title: string
+  /** A string becomes a paragraph. */
   readonly text?: readonly Child[]
   readonly fields?: readonly FormField[]
   /** The label of the submit button. */
@@ -41,8 +43,7 @@ function control(field: FormField, id: string): HTMLElement {
   if (type === 'checkbox')
     return h('input', { id, name, type, checked: value !== '', ...described })
   const numbers = type === 'number' ? { min: 1, step: 1 } : {}
-  const plain = { autocomplete: 'off', autocapitalize: 'off', spellcheck: 'false' }
-  return h('input', { ...plain, ...numbers, ...shared, type, value })
+  return h('input', { ...PLAIN_INPUT, ...numbers, ...shared, type, value })
 }
 
 let dialogCount = 0
@@ -79,7 +80,7 @@ export function showFormDialog(dialogOptions: FormDialogOptions): Promise<boolea
     'form',
     { method: 'dialog' },
     h('h2', { id: prefix }, title),
-    ...text,
+    ...text.map((one) => (typeof one === 'string' ? paragraph(one) : one)),
     ...rows,
     failure,
     h('div', { class: 'actions' }, !isNotice && cancel, confirm),
@@ -107,8 +108,7 @@ export function showFormDialog(dialogOptions: FormDialogOptions): Promise<boolea
     dialog.addEventListener('close', () => {
       if (!isSubmitting && !dialog.open) finish(false)
     })
-    form.addEventListener('submit', (event) => {
-      event.preventDefault()
+    form.addEventListener('submit', () => {
       const given = Array.from(new FormData(form), ([name, value]) => [name, String(value)])
       setSubmitting(true)
       failure.hidden = true
@@ -121,7 +121,7 @@ export function showFormDialog(dialogOptions: FormDialogOptions): Promise<boolea
           }
           setSubmitting(false)
           if (!dialog.open) dialog.showModal()
-          failure.textContent = error instanceof Error ? error.message : String(error)
+          failure.textContent = explanationOf(error)
           failure.hidden = false
         },
       )
@@ -135,3 +135,9 @@ export function showFormDialog(dialogOptions: FormDialogOptions): Promise<boolea
     if (isDangerous && fields.length === 0) form.querySelector('button')?.focus()
   })
 }
+
+/** Shows a dialog that only informs. */
+export const showNotice = (title: string, ...text: readonly Child[]): Promise<boolean> =>
+  showFormDialog({ title, text, action: 'Close', isNotice: true })
+
+export const isDialogOpen = (): boolean => document.querySelector('dialog[open]') !== null

@@ -1,3 +1,5 @@
+import { isSwitchedOn, saveSwitch } from './browser-storage.js'
+
 /**
  * The switch that hides the value previews of all lists, for a screen that others can see. A
  * preview is an element with the class `preview`, and style.css hides it while the switch is off.
@@ -17,19 +19,11 @@ export function onPreviewsToggled(listener: () => void): void {
 
 /** Sets the checkbox to the browser's saved choice, and saves each change. */
 export function connectPreviewSwitch(checkbox: HTMLInputElement): void {
-  try {
-    areShown = localStorage.getItem(STORAGE_KEY) !== 'off'
-  } catch {
-    // Storage is unavailable.
-  }
+  areShown = isSwitchedOn(STORAGE_KEY)
   checkbox.checked = areShown
   checkbox.addEventListener('change', () => {
     areShown = checkbox.checked
     for (const listener of listeners) listener()
-    try {
-      localStorage.setItem(STORAGE_KEY, areShown ? 'on' : 'off')
-    } catch {
-      // The choice then ends with the page.
-    }
+    saveSwitch(STORAGE_KEY, areShown)
   })
 }

@@ -8,7 +8,7 @@ import type { Draft } from '../views/key-detail/drafts.js'
 import { storage } from './browser-storage.js'
 
 /** The options of the client that are the same for every user. */
-export type Connection = Pick<MemberClientOptions, 'base' | 'onReachable' | 'visibility'>
+export type Connection = Pick<MemberClientOptions, 'base' | 'onUnreachable' | 'visibility'>
 
 interface SessionOptions {
   readonly connection: Connection

@@ -1,3 +1,4 @@
+import { isSwitchedOn, saveSwitch } from './browser-storage.js'
 import { h, row } from './elements.js'
 import { showFormDialog } from './form-dialog.js'
 
@@ -28,14 +29,6 @@ const OTHER_KEYS: readonly (readonly [keys: string, meaning: string])[] = [
  */
 const STORAGE_KEY = 'etcd-console.single-keys'
 
-function shortcutsEnabled(): boolean {
-  try {
-    return localStorage.getItem(STORAGE_KEY) !== 'off'
-  } catch {
-    return true
-  }
-}
-
 const tableOf = (keys: typeof KEYS): HTMLElement =>
   h('table', {}, ...keys.map(([key, meaning]) => row(h('kbd', {}, key), meaning)))
 
@@ -56,18 +49,12 @@ export const showShortcuts = (): Promise<boolean> =>
         name: 'single',
         label: 'Enable single-key shortcuts',
         type: 'checkbox',
-        value: shortcutsEnabled() ? 'on' : '',
+        value: isSwitchedOn(STORAGE_KEY) ? 'on' : '',
       },
     ],
     action: 'Close',
     isNotice: true,
-    submit: async ({ single }) => {
-      try {
-        localStorage.setItem(STORAGE_KEY, single === undefined ? 'off' : 'on')
-      } catch {
-        // Storage is unavailable.
-      }
-    },
+    submit: async ({ single }) => saveSwitch(STORAGE_KEY, single !== undefined),
   })
 
 /** Events from the editor's shadow root have its host as their target. */
@@ -78,7 +65,7 @@ export function listenForShortcuts(): void {
   document.addEventListener('keydown', (event) => {
     const isTyping = (event.target as Element).closest(TYPING_TARGETS) !== null
     if (isTyping || event.ctrlKey || event.altKey || event.metaKey || event.isComposing) return
-    if (event.key.length !== 1 || !shortcutsEnabled()) return
+    if (event.key.length !== 1 || !isSwitchedOn(STORAGE_KEY)) return
     const found = [...document.querySelectorAll<HTMLElement>('[aria-keyshortcuts]')].find(
       (element) =>
         element.getAttribute('aria-keyshortcuts') === event.key && element.offsetParent !== null,

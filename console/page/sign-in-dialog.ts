@@ -1,10 +1,16 @@
 import { nameText } from '../data/user-name.js'
-import { h } from './elements.js'
+import { paragraph } from './elements.js'
+import type { FormField } from './form-dialog.js'
 import { showFormDialog } from './form-dialog.js'
 import type { Session } from './session.js'
 
 const NEEDS_USER =
   'Authentication is enabled on this cluster. Sign in as a user that has a password; a client certificate alone cannot sign in.'
+
+export const loginFields = (value = ''): FormField[] => [
+  { name: 'name', label: 'User', value },
+  { name: 'password', label: 'Password', type: 'password', isOptional: true },
+]
 
 /** Prompts for a user name and password, to replace or continue `session`. False = cancelled. */
 export function showSignInDialog(
@@ -17,13 +23,10 @@ export function showSignInDialog(
   return showFormDialog({
     title: 'Sign in',
     text: [
-      h('p', {}, user === undefined ? NEEDS_USER : ended),
-      hasWork && h('p', {}, `Sign in as ${nameText(user)} again to continue the unfinished work.`),
+      paragraph(user === undefined ? NEEDS_USER : ended),
+      hasWork && `Sign in as ${nameText(user)} again to continue the unfinished work.`,
     ],
-    fields: [
-      { name: 'name', label: 'User' },
-      { name: 'password', label: 'Password', type: 'password', isOptional: true },
-    ],
+    fields: loginFields(),
     action: 'Sign in',
     outlivesView: true,
     submit: ({ name = '', password = '' }) => authenticate(name, password),

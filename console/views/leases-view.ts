@@ -1,16 +1,29 @@
 import { fromBase64 } from '../../src/base/bytes/byte-string.js'
 import { countOf } from '../../src/base/format/count-text.js'
-import { nameOfKey } from '../../src/base/format/key-name.js'
 import { writeAddress } from '../data/address.js'
 import { durationText } from '../data/format-numbers.js'
 import { leaseName, leaseOfName } from '../data/hex-ids.js'
+import { shownName } from '../data/keys/shown-name.js'
 import { readLease, renewLease } from '../member/lease-reader.js'
+import { RepeatingCalls } from '../member/lost-response.js'
 import { CallFailure } from '../member/member-client.js'
 import type { LeasesResponse, StatusResponse, TimeToLiveResponse } from '../member/messages.js'
-import { button, type Child, h, labelled, link, row, table } from '../page/elements.js'
-import { showFormDialog } from '../page/form-dialog.js'
-import { emptyBox, fill, type View, type ViewOptions } from '../page/view.js'
-import { leaseCountdowns } from './lease-countdowns.js'
+import { act, oneChange } from '../page/act.js'
+import {
+  bar,
+  button,
+  type Child,
+  h,
+  keyed,
+  labelled,
+  link,
+  PLAIN_INPUT,
+  row,
+  table,
+  warning,
+} from '../page/elements.js'
+import { live } from '../page/live.js'
+import { emptyBox, signalSequence, type View, type ViewOptions } from '../page/view.js'
 
 /** Limited because each lease takes a separate TimeToLive request. */
 const SHOWN_LEASES = 100
@@ -30,7 +43,7 @@ const unlessDenied = <Result>(call: Promise<Result>): Promise<Result | undefined
 function leaderlessList(ids: readonly string[], count: number): HTMLElement[] {
   const text = `This member has no leader, so the TTLs are unknown. It has ${countOf(count, 'lease')}.`
   const rows = ids.map((id) => row(h('span', { class: 'code' }, leaseName(id))))
-  return [h('p', { class: 'state weak' }, text), table('Leases', ['Lease'], rows)]
+  return [warning(text), table('Leases', ['Lease'], rows)]
 }
 
 /** The leases with their remaining TTL, and the keys of the selected lease. */
@@ -38,48 +51,52 @@ export function createLeasesView(options: ViewOptions): View {
   const { page, signal } = options
   const { calls } = page
   const all = h('section', { class: 'card' })
-  const one = h('section', { class: 'card', hidden: true })
-  const countdown = leaseCountdowns(options)
+  const selected = h('div')
+  const nextSignal = signalSequence(signal)
 
   const revoke = async (ID: string): Promise<void> => {
     const lease = await readLease(calls, { ID, keys: true }, signal)
     if (lease === undefined) return report(GONE)
     const keys = countOf(lease.keys?.length ?? 0, 'key')
-    const isDone = await showFormDialog({
+    await act(page, {
       title: `Revoke lease ${leaseName(ID)}?`,
-      text: [h('p', {}, `This deletes ${keys} immediately. It cannot be undone.`)],
+      text: [`This deletes ${keys} immediately. It cannot be undone.`],
       action: 'Revoke',
       isDangerous: true,
-      submit: () => calls.call('lease/revoke', { ID }),
+      submit: oneChange('lease/revoke', { ID }, 'The lease was revoked.'),
     })
-    if (isDone) report('The lease was revoked.')
   }
-  const renew = async (ID: string): Promise<void> =>
-    report((await renewLease(calls, ID, signal)) ? 'The lease was renewed.' : GONE)
+  const renew = async (ID: string): Promise<void> => {
+    const isRenewed = await new RepeatingCalls(calls).repeat(() => renewLease(calls, ID, signal))
+    report(isRenewed ? 'The lease was renewed.' : GONE)
+  }
   const report = (outcome: string): void => {
     page.notify(outcome)
-    load()
+    page.refresher.refresh()
   }
-  const leaseRow = (lease: TimeToLiveResponse): HTMLElement => {
-    const { ID, grantedTTL = '0' } = lease
-    return row(
-      link(leaseName(ID), writeAddress('leases', { id: leaseName(ID) }), { class: 'code' }),
-      countdown(lease),
-      durationText(Number(grantedTTL)),
-      h(
-        'div',
-        { class: 'bar' },
-        button('Renew', () => renew(ID)),
-        button('Revoke…', () => revoke(ID), { class: 'danger' }),
+  const leaseRow = ({ ID, TTL = '0', grantedTTL = '0' }: TimeToLiveResponse): HTMLElement =>
+    keyed(
+      ID,
+      row(
+        link(leaseName(ID), writeAddress('leases', { id: leaseName(ID) }), { class: 'code' }),
+        durationText(Number(TTL)),
+        durationText(Number(grantedTTL)),
+        bar(
+          button('Renew', () => renew(ID)),
+          button('Revoke…', () => revoke(ID), { class: 'danger' }),
+        ),
       ),
     )
-  }
   const listContent = async (): Promise<Child[]> => {
     const list = await unlessDenied(calls.call<LeasesResponse>('lease/leases', {}, signal))
     if (list === undefined) return [emptyBox(NO_LIST)]
     const { leases = [] } = list
     if (leases.length === 0) return [emptyBox('There are no leases.')]
-    const ids = leases.slice(0, SHOWN_LEASES).map(({ ID }) => ID)
+    // A member lists them by expiry, so each renewal would move a row.
+    const ids = leases
+      .map(({ ID }) => ID)
+      .sort()
+      .slice(0, SHOWN_LEASES)
     // Only the leader knows the TTLs.
     const { leader } = await calls.call<StatusResponse>('maintenance/status', {}, signal)
     if (leader === undefined) return leaderlessList(ids, leases.length)
@@ -101,7 +118,7 @@ export function createLeasesView(options: ViewOptions): View {
       .slice(0, SHOWN_KEYS)
       .map(fromBase64)
       .map((key) =>
-        h('li', {}, link(nameOfKey(key), writeAddress('keys', { key }), { class: 'code' })),
+        h('li', {}, link(shownName(key), writeAddress('keys', { key }), { class: 'code' })),
       )
     return [
       title,
@@ -111,37 +128,21 @@ export function createLeasesView(options: ViewOptions): View {
       keys.length > links.length && h('p', { class: 'note' }, `Showing the first ${SHOWN_KEYS}.`),
     ]
   }
-  const load = (): void => {
-    const id = shownId
-    one.hidden = id === undefined
-    if (id !== undefined) void fill({ ...options, region: one, load: () => leaseContent(id) })
-    void fill({ ...options, region: all, load: listContent })
-  }
   const grant = async (): Promise<void> => {
-    let id = ''
-    const isDone = await showFormDialog({
+    const [random = 0n] = crypto.getRandomValues(new BigUint64Array(1))
+    const ID = String((random >> 1n) | 1n)
+    const id = leaseName(ID)
+    const isDone = await act(page, {
       title: 'New lease',
       fields: [{ name: 'TTL', label: 'TTL in seconds', type: 'number', value: '60' }],
       action: 'Grant',
-      submit: async ({ TTL = '' }) => {
-        id = leaseName((await calls.call<{ ID: string }>('lease/grant', { TTL })).ID)
-      },
+      submit: oneChange('lease/grant', { ID }, `The lease ${id} was granted.`),
     })
-    if (!isDone) return
-    page.notify(`The lease ${id} was granted.`)
-    if (!signal.aborted) page.go(writeAddress('leases', { id }))
+    if (isDone && !signal.aborted) page.go(writeAddress('leases', { id }))
   }
-  const search = h('input', {
-    id: 'lease',
-    type: 'search',
-    autocomplete: 'off',
-    spellcheck: 'false',
-  })
-  const submit = (event: Event): void => {
-    event.preventDefault()
-    page.go(writeAddress('leases', { id: search.value.trim() }))
-  }
-  let shownId: string | undefined
+  const search = h('input', { ...PLAIN_INPUT, id: 'lease', type: 'search' })
+  const submit = (): unknown => page.go(writeAddress('leases', { id: search.value.trim() }))
+  live({ ...options, region: all, load: listContent })
   return {
     element: h(
       'div',
@@ -151,17 +152,19 @@ export function createLeasesView(options: ViewOptions): View {
         'form',
         { class: 'bar', submit },
         button('New lease…', grant, { class: 'primary' }),
-        button('Refresh', load),
         labelled('Lease ID', search),
         h('button', {}, 'Show'),
       ),
-      one,
+      selected,
       all,
     ),
     show({ id }) {
-      shownId = id
       search.value = id ?? ''
-      load()
+      const until = nextSignal()
+      selected.replaceChildren()
+      if (id === undefined) return
+      const region = selected.appendChild(h('section', { class: 'card' }))
+      live({ page, signal: until, region, load: () => leaseContent(id) })
     },
   }
 }

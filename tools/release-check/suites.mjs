@@ -314,9 +314,18 @@ const STANDARD = [
   {
     name: 'browsers',
     description: "the web console; needs Debian's firefox-esr webkit2gtk-driver xvfb",
-    minutes: 10,
+    minutes: 15,
     files: ['test/suites/browsers/'],
-    needs: ['etcdctl', 'chromium', 'firefox-esr', 'WebKitWebDriver', 'Xvfb'],
+    needs: [
+      'etcd',
+      'etcdctl',
+      'etcd-3.7',
+      '/usr/sbin/nginx',
+      'chromium',
+      'firefox-esr',
+      'WebKitWebDriver',
+      'Xvfb',
+    ],
     command: vitest('browsers'),
   },
   {

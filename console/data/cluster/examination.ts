@@ -1,6 +1,6 @@
 /** Builds the input of the checks of `etcdctl doctor` from what the console can read. */
 import type { ClusterId, MemberId, Term } from '../../../src/base/ids.js'
-import { isSpaceShort } from '../../../src/diagnosis/check-space.js'
+import { checkSpace, isSpaceShort } from '../../../src/diagnosis/check-space.js'
 import { findingsOf, uncheckedOf } from '../../../src/diagnosis/diagnose.js'
 import type { Examination, Observation } from '../../../src/diagnosis/examination.js'
 import type { Finding } from '../../../src/diagnosis/finding.js'
@@ -150,3 +150,7 @@ export function diagnose(report: ClusterReport): Diagnosis {
   )
   return { findings, unchecked: uncheckedOf(examination) }
 }
+
+/** Only the findings about the quota and the disks. */
+export const diagnoseSpace = (report: ClusterReport): readonly Finding[] =>
+  checkSpace(examinationOf(report))

@@ -31,6 +31,16 @@ export function checkStartSettings(
     throw new Error(
       `The client URL ${invalid} must have the form http://HOST:PORT or https://HOST:PORT.`,
     )
+  for (const url of clientUrls) {
+    const [owner, ...others] = members.filter(({ clientURLs = [], peerURLs = [] }) =>
+      [...clientURLs, ...peerURLs].includes(url),
+    )
+    // Members may share the default URL, or that of a load balancer.
+    if (owner !== undefined && others.length === 0 && !url.includes('//localhost:'))
+      throw new Error(
+        `The URL ${url} belongs to the member ${owner.name || idName(owner.ID)}. Enter the new member's own client URL.`,
+      )
+  }
 }
 
 /** Replaces each host name with all addresses, because the console cannot resolve names. */

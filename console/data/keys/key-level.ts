@@ -2,7 +2,7 @@ import { type ByteString, keyAfter, prefixEnd } from '../../../src/base/bytes/by
 
 /** An entry at one level of the key tree: a key, or a folder of keys that share a prefix. */
 export type Entry =
-  | Readonly<{ kind: 'key'; key: ByteString; name: ByteString }>
+  | Readonly<{ kind: 'key'; key: ByteString; name: ByteString; modRevision?: string | undefined }>
   | Readonly<{ kind: 'folder'; prefix: ByteString; name: ByteString }>
 
 export interface Level {

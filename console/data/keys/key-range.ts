@@ -1,5 +1,5 @@
 import { type ByteString, prefixEnd } from '../../../src/base/bytes/byte-string.js'
-import { nameOfKey } from '../../../src/base/format/key-name.js'
+import { shownName } from './shown-name.js'
 
 /** The kind of range that a key and a range end describe, in `etcdctl` terms. */
 type RangeKind = 'key' | 'prefix' | 'from' | 'range' | 'all'
@@ -11,7 +11,7 @@ export function rangeKind(key: ByteString, end: ByteString): RangeKind {
 }
 
 export function rangeText(key: ByteString, end: ByteString): string {
-  const name = nameOfKey(key)
+  const name = shownName(key)
   switch (rangeKind(key, end)) {
     case 'key':
       return name
@@ -20,7 +20,7 @@ export function rangeText(key: ByteString, end: ByteString): string {
     case 'from':
       return `${name} and all later keys`
     case 'range':
-      return `${name} up to ${nameOfKey(end)}`
+      return `${name} up to ${shownName(end)}`
     case 'all':
       return 'all keys'
   }

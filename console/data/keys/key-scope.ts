@@ -1,9 +1,9 @@
 /** The one description of the keys that a bulk action counts, lists and writes. */
 
 import { type ByteString, prefixEnd } from '../../../src/base/bytes/byte-string.js'
-import { nameOfKey } from '../../../src/base/format/key-name.js'
 import { type KeyRange, rangeOfKey } from '../../../src/key-restore/key-store.js'
 import { matcher, type SearchScope } from './key-match.js'
+import { shownName } from './shown-name.js'
 
 /** The keys of a list: those with a prefix, narrowed by a search if there is one. */
 export interface ListScope {
@@ -33,9 +33,9 @@ export function filterOf(
 
 /** The object of a sentence: `the keys with the prefix app/ whose name contains “db”`. */
 export function scopeText(scope: KeyScope): string {
-  if ('key' in scope) return `the key ${nameOfKey(scope.key)}`
+  if ('key' in scope) return `the key ${shownName(scope.key)}`
   const { prefix, search } = scope
-  const keys = prefix === '' ? 'keys of the cluster' : `keys with the prefix ${nameOfKey(prefix)}`
+  const keys = prefix === '' ? 'keys of the cluster' : `keys with the prefix ${shownName(prefix)}`
   if (search === undefined) return `all ${keys}`
   return `the ${keys} whose ${dependsOnValues(scope) ? 'name or value' : 'name'} contains “${search.text}”`
 }

@@ -9,7 +9,8 @@ import type { KeyValue } from '../../member/messages.js'
 import { idName } from '../hex-ids.js'
 import { readKubernetes } from '../kubernetes/kubernetes-object.js'
 
-const PREVIEW_BYTES = 120
+/** A preview shows at most this much of a value. */
+export const PREVIEW_BYTES = 120
 
 /** What a list shows about a key, apart from its name. */
 export interface KeySummary {
@@ -20,7 +21,8 @@ export interface KeySummary {
   readonly lease: string | undefined
 }
 
-function previewOf(value: ByteString): string {
+/** The start of a value on one line, or a description of it. */
+export function valuePreview(value: ByteString): string {
   if (value === '') return '(empty)'
   const object = readKubernetes(value)
   if (object !== undefined) return visibleText(`${object.kind} ${object.name}`)
@@ -32,5 +34,5 @@ function previewOf(value: ByteString): string {
 export function summaryOf(entry: KeyValue): KeySummary {
   const value = fromBase64(entry.value)
   const lease = entry.lease === undefined ? undefined : idName(entry.lease)
-  return { preview: previewOf(value), valueBytes: value.length, lease }
+  return { preview: valuePreview(value), valueBytes: value.length, lease }
 }

@@ -60,7 +60,7 @@ function fieldsOf(message: string): Fields {
 }
 
 /** The message type of a kind; undefined = the kind is unknown. */
-function messageOf(apiVersion: string, kind: string): string | undefined {
+function failureText(apiVersion: string, kind: string): string | undefined {
   const [, kinds = []] = entriesIn(KINDS).find(([name]) => name === apiVersion) ?? []
   for (const word of kinds) {
     const [name, message = name] = word.split('=')
@@ -90,7 +90,7 @@ export function readKubernetes(value: ByteString): KubernetesObject | undefined 
   const [name, namespace] = [textIn(metadata, 1), textIn(metadata, 3)]
   const yaml = (): string => {
     // Every stored kind has its metadata in field 1.
-    const message = messageOf(apiVersion, kind) ?? 'Unknown'
+    const message = failureText(apiVersion, kind) ?? 'Unknown'
     const type: [string, YamlNode][] = [
       ['apiVersion', apiVersion],
       ['kind', kind],

@@ -1,5 +1,5 @@
 /** Deletes the keys of a selection. */
-import { type ByteString, toBase64 } from '../../../src/base/bytes/byte-string.js'
+import { toBase64 } from '../../../src/base/bytes/byte-string.js'
 import { countOf } from '../../../src/base/format/count-text.js'
 import { firstRevisionWhere } from '../../../src/key-restore/bisect.js'
 import { rangeOf } from '../../data/keys/key-scope.js'
@@ -22,8 +22,6 @@ export interface Deletion {
   readonly count: number
   /** The last revision that has the keys. */
   readonly undoRevision: string
-  /** The keys that were deleted, or may have been; undefined = all that `undoRevision` has. */
-  readonly written?: ReadonlySet<ByteString>
   /** Why only some of the keys were deleted. */
   readonly failure?: Error
 }
@@ -71,7 +69,8 @@ async function deleteRange(selection: Selection, options: DeleteOptions): Promis
       return deletion
     }
   } catch (error) {
-    throw calls.lostCount > lostCount ? new UnknownOutcome(error) : error
+    const advice = `If the keys are gone, show revision ${selection.revision} and click “Restore all…”.`
+    throw calls.lostCount > lostCount ? new UnknownOutcome(error, advice) : error
   }
   throw new KeysChanged()
 }
@@ -100,8 +99,7 @@ async function deleteOneByOne(selection: Selection, options: DeleteOptions): Pro
     : selection.revision
   const describe = (): string => `of ${countOf(selection.count, 'key')} were deleted`
   const steps = deletionsAt(undoRevision, selection, options)
-  const { keys, ...result } = await writeSteps(steps, { ...options, describe })
-  return { ...result, undoRevision, written: new Set(keys) }
+  return { ...(await writeSteps(steps, { ...options, describe })), undoRevision }
 }
 
 /** Deletes the counted keys that still exist at a revision, whatever their values are by then. */

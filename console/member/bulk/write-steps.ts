@@ -31,8 +31,6 @@ interface StepsOptions extends BulkOptions {
 
 interface StepsResult {
   readonly count: number
-  /** The keys that were written, or may have been. */
-  readonly keys: readonly ByteString[]
   readonly failure?: Error
 }
 
@@ -46,36 +44,35 @@ export async function writeSteps(
     const revision = await new GuardedWriter(calls).commit(changes)
     return revision === undefined ? undefined : Number(revision)
   }
-  const keys: ByteString[] = []
-  const keysOf = (steps: readonly Step[]): ByteString[] => steps.map(({ key }) => key)
-  const writer = new BulkWriter<Step>(
+  let last: ByteString | undefined
+  const writer: BulkWriter<Step> = new BulkWriter<Step>(
     { ...gatewayStore(calls), concurrency: 1, commit, bytesOf },
     {
       signal,
       countMax,
       onWritten(steps, revision) {
-        keys.push(...keysOf(steps))
+        last = steps.at(-1)?.key
         onCommit?.(revision)
-        onProgress(keys.length)
+        onProgress(writer.written)
       },
       onRejected(steps, cause) {
-        const names = keyListText(keysOf(steps))
+        const names = keyListText(steps.map(({ key }) => key))
         throw new Error(`${failureText(cause)} (while writing ${names})`, { cause })
       },
     },
   )
   try {
     await writer.write(chunks)
-    return { count: keys.length, keys }
+    return { count: writer.written }
   } catch (error) {
     const cause = error instanceof UnknownOutcome ? error.cause : error
     const { inDoubt } = writer
-    const done = `${countText(keys.length)} ${describe(keys.at(-1))}.`
+    const done = `${countText(writer.written)} ${describe(last)}.`
     const doubt =
       inDoubt.length > 0
-        ? ` The outcome for the next ${countOf(inDoubt.length, 'key')} is unknown.`
+        ? ` The outcome for the next ${countOf(inDoubt.length, 'key')} is unknown. An undo cannot include them.`
         : ''
     const failure = new Error(`${done}${doubt} Cause: ${failureText(cause)}`, { cause })
-    return { count: keys.length, keys: [...keys, ...keysOf(inDoubt)], failure }
+    return { count: writer.written, failure }
   }
 }

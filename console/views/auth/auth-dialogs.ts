@@ -1,5 +1,6 @@
 import { type ByteString, prefixEnd, toBase64 } from '../../../src/base/bytes/byte-string.js'
 import { keyOfName } from '../../../src/base/format/key-name.js'
+import { tenantNameOf } from '../../../src/core/auth/tenant-role.js'
 import { rangeText } from '../../data/keys/key-range.js'
 import { nameText } from '../../data/user-name.js'
 import {
@@ -9,9 +10,15 @@ import {
   readRole,
   readUser,
 } from '../../member/auth-reader.js'
+import type { CHANGES } from '../../member/change-calls.js'
+import type { Calls } from '../../member/lost-response.js'
+import { RepeatingCalls } from '../../member/lost-response.js'
 import { CallFailure, noPasswordAdvice } from '../../member/member-client.js'
-import { h } from '../../page/elements.js'
-import { type FormDialogOptions, type FormField, showFormDialog } from '../../page/form-dialog.js'
+import { hasNoPassword } from '../../member/status-reader.js'
+import type { Action } from '../../page/act.js'
+import { act, oneChange } from '../../page/act.js'
+import { h, warning } from '../../page/elements.js'
+import { showNotice } from '../../page/form-dialog.js'
 import type { Page } from '../../page/view.js'
 import { newPassword, passwordFields } from './password-fields.js'
 
@@ -19,54 +26,42 @@ const ROOT = 'root'
 const NAME = { name: 'name', label: 'Name' } as const
 const NEEDS_ROOT =
   'While authentication is enabled, the user root must exist and have the role root. Disable authentication first.'
+const LOCKS_OUT =
+  'You are signed in as this user, and will no longer be able to manage users. Only another administrator can give that permission back.'
 
 type PermissionRange = Pick<RolePermission, 'key' | 'end'>
 
 /** The roles of root while it is created again, so that a failed attempt does not lose them. */
 const createRootRoles = (): Set<string> => new Set()
 
-export interface AuthDialogsOptions {
-  readonly page: Page
-  readonly state: AuthState
-  readonly onDone: () => void
-}
-
 /** The dialogs that manage users and roles. */
-export function authDialogs({ page, state, onDone }: AuthDialogsOptions) {
-  const { calls } = page
-  const ask = async (dialogOptions: FormDialogOptions): Promise<void> => {
-    if (await showFormDialog(dialogOptions)) onDone()
-  }
-  const explainRoot = async (): Promise<void> => {
-    const text = [h('p', {}, NEEDS_ROOT)]
-    await showFormDialog({ title: 'root is required', text, action: 'Close', isNotice: true })
-  }
-  const isRequired = (...names: readonly string[]): boolean =>
-    state.isEnabled && names.every((name) => name === ROOT)
-  const confirm = (title: string, action: string, submit: () => Promise<unknown>): Promise<void> =>
-    ask({ title, action, submit, isDangerous: true })
-  const confirmDeletion = (title: string, submit: () => Promise<unknown>): Promise<void> =>
-    ask({
-      title,
-      text: [h('p', {}, 'This cannot be undone.')],
-      action: 'Delete',
-      submit,
+export function authDialogs(page: Page, state: AuthState) {
+  const ask = (action: Action): Promise<boolean> => act(page, action)
+  /** Confirms that `what` is deleted or revoked: the user `name`, a `role`, or a user's role. */
+  const confirm = (path: keyof typeof CHANGES, body: Record<string, string>, what: string) => {
+    const action = path.endsWith('delete') ? 'Delete' : 'Revoke'
+    const { name, role = ROOT, key } = body
+    const takesRoot = role === ROOT && key === undefined
+    if (state.isEnabled && takesRoot && (name ?? ROOT) === ROOT)
+      return showNotice('root is required', NEEDS_ROOT)
+    const locksOut = takesRoot && name !== undefined && name === page.calls.user
+    return ask({
+      title: `${action} the ${what}?`,
+      text: [action === 'Delete' && 'This cannot be undone.', locksOut && warning(LOCKS_OUT)],
+      action,
       isDangerous: true,
+      submit: oneChange(path, body, `${action}d the ${what}.`),
     })
+  }
   /** Enabling and disabling authentication both end the session. */
   const endWarnings = (): HTMLElement[] =>
-    page.session.warnings().map((warning) => h('p', { class: 'failure' }, warning))
-  const choice = (name: string, label: string, names: readonly string[]): FormField => ({
-    name,
-    label,
-    options: names.map((one) => [one, nameText(one)]),
-  })
+    page.session.warnings().map((text) => h('p', { class: 'failure' }, text))
 
   /**
    * Authentication needs a user root with the role root. An existing root is created again, because
    * the API neither reveals that a user was created without a password nor gives it one.
    */
-  const turnOn = async (password: string): Promise<void> => {
+  const turnOn = async (calls: Calls, password: string): Promise<string> => {
     const { users = [] } = await calls.call<{ users?: string[] }>('auth/user/list')
     const { roles = [] } = await calls.call<{ roles?: string[] }>('auth/role/list')
     const kept = page.session.own(createRootRoles)
@@ -82,74 +77,66 @@ export function authDialogs({ page, state, onDone }: AuthDialogsOptions) {
       await calls.call('auth/user/grant', { user: ROOT, role })
     kept.clear()
     await calls.call('auth/enable')
-    await page.sessions.authenticate(ROOT, password)
+    await new RepeatingCalls(calls).repeat(() => page.sessions.authenticate(ROOT, password))
+    return 'Authentication is enabled.'
   }
-  const changePassword = async (name: string, password: string): Promise<void> => {
+  const changePassword = async (calls: Calls, name: string, password: string): Promise<string> => {
+    if (await hasNoPassword(page.calls, name)) throw new Error(noPasswordAdvice(name))
     await calls.call('auth/user/changepw', { name, password })
     // The change ends the user's tokens. It also succeeds, without effect, for a user that was
-    // created without a password, which only a sign-in reveals.
-    if (name === calls.user) await page.sessions.authenticate(name, password)
+    // created without a password, which with authentication only a sign-in reveals.
+    if (name === page.calls.user) await page.sessions.authenticate(name, password)
     else if (state.isEnabled) {
-      await calls.authenticate(name, password).catch((error: unknown) => {
+      await page.calls.authenticate(name, password).catch((error: unknown) => {
         if (error instanceof CallFailure && error.message === noPasswordAdvice(name)) throw error
       })
     }
-    page.notify(`The password of ${nameText(name)} was changed.`)
+    return `The password of ${nameText(name)} was changed.`
   }
   /** A role has one permission per range, so a grant would replace the earlier one. */
   const grantPermission = async (
+    calls: Calls,
     name: string,
     type: string,
     range: PermissionRange,
-  ): Promise<void> => {
+  ): Promise<string> => {
     const { permissions } = await readRole(calls, name)
     const before = permissions.find(({ key, end }) => key === range.key && end === range.end)
     const both = before === undefined || before.type === type ? type : 'read and write'
     const permType = Object.entries(PERMISSION_TYPES).find(([, text]) => text === both)?.[0]
     const perm = { permType, key: toBase64(range.key), range_end: toBase64(range.end) }
     await calls.call('auth/role/grant', { name, perm })
-    page.notify(`${nameText(name)} may now ${both} ${rangeText(range.key, range.end)}`)
+    return `${nameText(name)} may now ${both} ${rangeText(range.key, range.end)}`
   }
 
   return {
     turnOn() {
-      const hasRoot = state.users.some(({ name }) => name === ROOT)
-      const hint = hasRoot
+      const hint = state.hasRootUser
         ? 'It replaces the current password of root. To keep that password, enter it.'
         : 'Store it safely: only root can disable authentication.'
       return ask({
         title: 'Enable authentication?',
         text: [
-          h(
-            'p',
-            {},
-            'Every v3 client will need a user name and password. Other v3 clients are rejected immediately.',
-          ),
-          h(
-            'p',
-            {},
-            'Clients of the v2 API will need a user with the root role, unless v2 authentication is enabled.',
-          ),
+          'Every v3 client will need a user name and password. Other v3 clients are rejected immediately.',
+          'Clients of the v2 API will need a user with the root role, unless v2 authentication is enabled.',
           ...endWarnings(),
         ],
         fields: passwordFields('Password for the root user', hint),
         action: 'Enable',
         isDangerous: true,
-        submit: async (given) => turnOn(newPassword(given)),
+        submit: async (given, calls) => turnOn(calls, newPassword(given)),
       })
     },
     turnOff: () =>
       ask({
         title: 'Disable authentication?',
-        text: [
-          h('p', {}, 'Everyone who can connect may then read and change everything.'),
-          ...endWarnings(),
-        ],
+        text: ['Everyone who can connect may then read and change everything.', ...endWarnings()],
         action: 'Disable',
         isDangerous: true,
-        submit: async () => {
+        submit: async (_, calls) => {
           await calls.call('auth/disable')
           page.sessions.signOut()
+          return 'Authentication is disabled.'
         },
       }),
     addUser: () =>
@@ -157,18 +144,13 @@ export function authDialogs({ page, state, onDone }: AuthDialogsOptions) {
         title: 'New user',
         fields: [NAME, ...passwordFields('Password')],
         action: 'Create',
-        submit: async (given) => {
+        submit: async (given, calls) => {
           const name = newName(given)
           await calls.call('auth/user/add', { name, password: newPassword(given) })
-          page.notify(`The user ${nameText(name)} was created.`)
+          return `The user ${nameText(name)} was created.`
         },
       }),
-    deleteUser: (name: string) =>
-      isRequired(name)
-        ? explainRoot()
-        : confirmDeletion(`Delete the user ${nameText(name)}?`, () =>
-            calls.call('auth/user/delete', { name }),
-          ),
+    deleteUser: (name: string) => confirm('auth/user/delete', { name }, `user ${nameText(name)}`),
     changePassword: (name: string) =>
       ask({
         title: `New password for ${nameText(name)}`,
@@ -177,40 +159,34 @@ export function authDialogs({ page, state, onDone }: AuthDialogsOptions) {
           'A user that was created without a password cannot get one.',
         ),
         action: 'Change',
-        submit: async (given) => changePassword(name, newPassword(given)),
+        submit: async (given, calls) => changePassword(calls, name, newPassword(given)),
       }),
-    grantRole: (user: string) =>
-      ask({
-        title: `Grant a role to ${nameText(user)}`,
+    async grantRole(user: string, held: readonly string[]) {
+      const title = `Grant a role to ${nameText(user)}`
+      const { roles = [] } = await page.calls.call<{ roles?: string[] }>('auth/role/list')
+      const names = roles.filter((name) => !held.includes(name) && tenantNameOf(name) === undefined)
+      if (names.length === 0)
+        return showNotice(title, 'There is no role left to grant. Create one with “New role…”.')
+      return ask({
+        title,
         fields: [
-          choice(
-            'role',
-            'Role',
-            state.roles.map(({ name }) => name),
-          ),
+          { name: 'role', label: 'Role', options: names.map((one) => [one, nameText(one)]) },
         ],
         action: 'Grant',
-        submit: ({ role }) => calls.call('auth/user/grant', { user, role }),
-      }),
+        submit: oneChange('auth/user/grant', { user }, 'The role was granted.'),
+      })
+    },
     revokeRole: (name: string, role: string) =>
-      isRequired(name, role)
-        ? explainRoot()
-        : confirm(`Revoke the role ${nameText(role)} from ${nameText(name)}?`, 'Revoke', () =>
-            calls.call('auth/user/revoke', { name, role }),
-          ),
+      confirm('auth/user/revoke', { name, role }, `role ${nameText(role)} from ${nameText(name)}`),
     addRole: () =>
       ask({
         title: 'New role',
         fields: [NAME],
         action: 'Create',
-        submit: async (given) => calls.call('auth/role/add', { name: newName(given) }),
+        submit: async (given, calls) =>
+          calls.call('auth/role/add', { name: newName(given) }).then(() => 'The role was created.'),
       }),
-    deleteRole: (role: string) =>
-      isRequired(role)
-        ? explainRoot()
-        : confirmDeletion(`Delete the role ${nameText(role)}?`, () =>
-            calls.call('auth/role/delete', { role }),
-          ),
+    deleteRole: (role: string) => confirm('auth/role/delete', { role }, `role ${nameText(role)}`),
     grantPermission: (name: string) =>
       ask({
         title: `Grant a permission to ${nameText(name)}`,
@@ -237,16 +213,17 @@ export function authDialogs({ page, state, onDone }: AuthDialogsOptions) {
           },
         ],
         action: 'Grant',
-        submit: async ({ type = '', range = '', key = '' }) =>
-          grantPermission(name, type, rangeOf(range, keyOfName(key))),
+        submit: async ({ type = '', range = '', key = '' }, calls) =>
+          grantPermission(calls, name, type, rangeOf(range, keyOfName(key))),
       }),
-    revokePermission: (role: string, { key, end }: RolePermission) =>
-      confirm(
-        `Revoke the permission of ${nameText(role)} for ${rangeText(key, end)}?`,
-        'Revoke',
-        () =>
-          calls.call('auth/role/revoke', { role, key: toBase64(key), range_end: toBase64(end) }),
-      ),
+    revokePermission(role: string, { key, end }: RolePermission) {
+      const body = { role, key: toBase64(key), range_end: toBase64(end) }
+      return confirm(
+        'auth/role/revoke',
+        body,
+        `permission of ${nameText(role)} for ${rangeText(key, end)}`,
+      )
+    },
   }
 }
 

@@ -1,4 +1,3 @@
-import { nameOfKey } from '../../../src/base/format/key-name.js'
 import { TENANT_LIMITS, type Tenant } from '../../../src/core/auth/tenant-role.js'
 import { writeAddress } from '../../data/address.js'
 import {
@@ -8,11 +7,17 @@ import {
   prefixOf,
   tenantOfForm,
 } from '../../data/cluster/tenant-form.js'
+import { shownName } from '../../data/keys/shown-name.js'
+import type { AuthState } from '../../member/auth-reader.js'
 import { addTenant, removeTenant, updateTenant } from '../../member/tenant-store.js'
-import { button, h, link, row, table } from '../../page/elements.js'
-import { type FormDialogOptions, type FormField, showFormDialog } from '../../page/form-dialog.js'
+import { act } from '../../page/act.js'
+import { bar, button, card, link, row, table } from '../../page/elements.js'
+import type { FormField } from '../../page/form-dialog.js'
+import type { Page } from '../../page/view.js'
 import { emptyBox } from '../../page/view.js'
-import type { AuthDialogsOptions } from './auth-dialogs.js'
+
+const LIMITS_NOTE = 'Leave a limit empty to set none. Members that run etcd do not enforce limits.'
+const NO_TENANTS = 'There are no tenants. A tenant is a key prefix with quotas and a rate limit.'
 
 const limitFields = (tenant?: Tenant): FormField[] =>
   TENANT_LIMITS.map((limit) => ({
@@ -27,65 +32,56 @@ const limitFields = (tenant?: Tenant): FormField[] =>
   }))
 
 /** Lists, adds, edits and removes tenants. */
-export function tenantSettingsCard({
-  page: { calls },
-  state,
-  onDone,
-}: AuthDialogsOptions): HTMLElement {
-  const ask = async (dialog: FormDialogOptions): Promise<void> => {
-    if (await showFormDialog(dialog)) onDone()
-  }
-  const limitsNote = (): HTMLElement =>
-    h('p', {}, 'Leave a limit empty to set none. Members that run etcd do not enforce limits.')
-  const add = (): Promise<void> =>
-    ask({
+export function tenantSettingsCard(page: Page, state: AuthState, search: string): HTMLElement {
+  const add = (): Promise<boolean> =>
+    act(page, {
       title: 'New tenant',
-      text: [limitsNote()],
+      text: [LIMITS_NOTE],
       fields: [
         { name: 'name', label: 'Name' },
         { name: 'prefix', label: 'Key prefix' },
         ...limitFields(),
       ],
       action: 'Create',
-      submit: async (values) => addTenant(calls, tenantOfForm(values)),
+      submit: async (values, calls) =>
+        addTenant(calls, tenantOfForm(values)).then(() => 'The tenant was created.'),
     })
-  const edit = (tenant: Tenant): Promise<void> =>
-    ask({
+  const edit = (tenant: Tenant): Promise<boolean> =>
+    act(page, {
       title: `Limits of the tenant ${tenant.name}`,
-      text: [limitsNote()],
+      text: [LIMITS_NOTE],
       fields: limitFields(tenant),
       action: 'Save',
-      submit: async (values) => updateTenant(calls, { ...tenant, limits: limitsOf(values) }),
+      submit: async (values, calls) =>
+        updateTenant(calls, { ...tenant, limits: limitsOf(values) }).then(
+          () => 'The limits were saved.',
+        ),
     })
-  const remove = ({ name }: Tenant): Promise<void> =>
-    ask({
+  const remove = ({ name }: Tenant): Promise<boolean> =>
+    act(page, {
       title: `Remove the tenant ${name}?`,
-      text: [h('p', {}, 'This removes its limits and cannot be undone. Its keys are not deleted.')],
+      text: ['This removes its limits and cannot be undone. Its keys are not deleted.'],
       action: 'Remove',
       isDangerous: true,
-      submit: () => removeTenant(calls, name),
+      submit: (_, calls) => removeTenant(calls, name).then(() => 'The tenant was removed.'),
     })
   const tenantRow = (tenant: Tenant): HTMLElement => {
     const prefix = prefixOf(tenant)
     return row(
       tenant.name,
-      link(nameOfKey(prefix), writeAddress('keys', { prefix }), { class: 'code' }),
+      link(shownName(prefix), writeAddress('keys', { prefix }), { class: 'code' }),
       ...TENANT_LIMITS.map((limit) => limitText(tenant, limit) || 'no limit'),
-      h(
-        'div',
-        { class: 'bar' },
+      bar(
         button('Limits…', () => edit(tenant)),
         button('Remove…', () => remove(tenant), { class: 'danger' }),
       ),
     )
   }
   const columns = ['Tenant', 'Prefix', ...TENANT_LIMITS.map((limit) => LIMIT_NAMES[limit]), '']
-  return h(
-    'section',
-    { class: 'card' },
-    h('h2', {}, 'Tenants'),
+  return card(
+    'Tenants',
     state.tenants.length === 0
-      ? emptyBox('There are no tenants. A tenant is a key prefix with quotas and a rate limit.')
+      ? emptyBox(search === '' ? NO_TENANTS : 'No tenant matches the search.')
       : table('Tenants', columns, state.tenants.map(tenantRow)),
     button('New tenant…', add),
   )

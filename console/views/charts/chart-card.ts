@@ -6,6 +6,7 @@ import {
   summaryText,
 } from '../../data/cluster/chart-data.js'
 import type { ChartSamples, Series } from '../../data/cluster/history.js'
+import { timeText } from '../../data/format-numbers.js'
 import { h, row, table } from '../../page/elements.js'
 import { enlargeButton } from '../../page/enlarge-button.js'
 import { patch } from '../../page/patch.js'
@@ -63,8 +64,7 @@ export function chartCard(series: Series, { createPlot, signal }: ChartCardOptio
   }
   const showLegend = (): void => {
     const time = pointed === undefined ? undefined : columns.times[pointed]
-    pointedTime.textContent =
-      time === undefined ? '' : new Date(time * 1000).toTimeString().slice(0, 8)
+    pointedTime.textContent = time === undefined ? '' : timeText(time * 1000)
     patch(legend, members.map(legendItem))
   }
   const showValues = (): void => {

@@ -6,9 +6,10 @@ import {
   librariesOf,
 } from '../../../src/diagnosis/client-groups.js'
 import { rateText, sizeText } from '../../data/format-numbers.js'
-import { type ClientsOutcome, readClients } from '../../member/clients-reader.js'
-import { button, type Child, h, row, table } from '../../page/elements.js'
-import { emptyBox, fill, type ViewOptions } from '../../page/view.js'
+import { readClients } from '../../member/clients-reader.js'
+import { h, row, table } from '../../page/elements.js'
+import { emptyBox, type ViewOptions } from '../../page/view.js'
+import { membersCard } from './members-card.js'
 
 const TITLE = 'Busiest clients'
 const COLUMNS = [
@@ -22,41 +23,26 @@ const COLUMNS = [
   'Library',
   'Certificate',
 ]
-const REASONS: Readonly<Record<ClientsOutcome, string>> = {
-  UNREACHABLE: 'is not responding',
-  NOT_OFFERED: 'does not list its clients: it runs etcd',
-  NOT_SHARED: 'shows its clients only in its own console, because the peers do not use mutual TLS',
-}
+const HINT = 'Rates cover the last 5 to 10 seconds. “etcdctl clients” lists all clients.'
 
-type Members = readonly Readonly<{ id: string; name: string }>[]
-
-/** The busiest clients of the current members, loaded on demand because they need the root role. */
-export function createClientsCard(options: ViewOptions, membersNow: () => Members): HTMLElement {
-  const { page, signal } = options
-  const region = h('div')
-  const load = async (): Promise<readonly Child[]> => {
-    const members = membersNow()
-    const results = await Promise.all(members.map((one) => readClients(page.calls, one, signal)))
-    const notes = results.map(
-      (result, at) =>
-        typeof result === 'string' &&
-        h('p', { class: 'note' }, `${members[at]?.name} ${REASONS[result]}.`),
-    )
-    const groups = busiestGroups(results.filter((result) => typeof result !== 'string'))
-    if (groups.length === 0) return [...notes, emptyBox('No client is active.')]
-    const hint = 'Rates cover the last 5 to 10 seconds. “etcdctl clients” lists all clients.'
-    return [...notes, table(TITLE, COLUMNS, groups.map(groupRow)), h('p', { class: 'weak' }, hint)]
-  }
-  const show = button('Show clients', () => {
-    show.textContent = 'Refresh clients'
-    void fill({ ...options, region, load })
+/** The busiest clients of all members. */
+export const createClientsCard = (options: ViewOptions): HTMLElement =>
+  membersCard(options, {
+    title: TITLE,
+    subject: 'clients',
+    label: 'Show clients',
+    read: (member) => readClients(options.page.calls, member, options.signal),
+    show(reports) {
+      const groups = busiestGroups(reports)
+      if (groups.length === 0) return [emptyBox('No client is active.')]
+      return [table(TITLE, COLUMNS, groups.map(groupRow)), h('p', { class: 'weak' }, HINT)]
+    },
   })
-  const title = h('div', { class: 'bar title' }, h('h2', {}, TITLE), show)
-  return h('section', { class: 'card' }, title, region)
-}
 
 function groupRow(group: ClientGroup): HTMLElement {
-  const { user, host, perSecond, watches, clients } = group
+  const { user, host, perSecond, watches } = group
+  // A member remembers a client for a while after its program has exited.
+  const clients = group.clients.filter((one) => one.connections > 0 || one.perSecond.calls > 0)
   const subjects = new Set(clients.flatMap(({ certificate }) => certificate?.subject ?? []))
   return row(
     user === '' ? h('span', { class: 'weak' }, 'anonymous') : visibleText(user),
@@ -66,7 +52,7 @@ function groupRow(group: ClientGroup): HTMLElement {
     sizeText(perSecond.readBytes),
     sizeText(perSecond.writtenBytes),
     countText(watches),
-    visibleText(librariesOf(group).join(', ')),
+    visibleText(librariesOf({ ...group, clients }).join(', ')),
     visibleText([...subjects].join('; ')),
   )
 }

@@ -1,80 +1,33 @@
 import { countOf } from '../../../src/base/format/count-text.js'
-import { nameOfKey } from '../../../src/base/format/key-name.js'
 import { writeAddress } from '../../data/address.js'
-import { latencyText } from '../../data/format-numbers.js'
+import { latencyText, timeText } from '../../data/format-numbers.js'
 import { rangeKind, rangeText } from '../../data/keys/key-range.js'
-import {
-  readSlowRequests,
-  type SlowRequest,
-  type SlowRequestsOutcome,
-} from '../../member/overview-reader.js'
-import { button, type Child, h, link, row, table } from '../../page/elements.js'
-import { emptyBox, fill, type ViewOptions } from '../../page/view.js'
+import { shownName } from '../../data/keys/shown-name.js'
+import { readSlowRequests, type SlowRequest } from '../../member/overview-reader.js'
+import { type Child, h, link, row, table } from '../../page/elements.js'
+import { emptyBox, type ViewOptions } from '../../page/view.js'
+import { membersCard } from './members-card.js'
 
 const SHOWN_MAX = 50
 
-interface NamedMember {
-  readonly id: string
-  readonly name: string
-}
-
-const REASONS: Readonly<Record<SlowRequestsOutcome, string>> = {
-  UNREACHABLE: 'is not responding',
-  NOT_OFFERED: 'does not record slow requests: it runs etcd',
-  NOT_SHARED:
-    'shows its slow requests only in its own console, because the peers do not use mutual TLS',
-}
-
-/** The slowest requests of all members, loaded on demand. */
-export function createSlowestCard(options: ViewOptions): {
-  readonly element: HTMLElement
-  /** Sets the members to query. */
-  offer(members: readonly NamedMember[]): void
-} {
-  const { page, signal } = options
-  const region = h('div')
-  let members: readonly NamedMember[] = []
-  const load = async (): Promise<readonly Child[]> => {
-    const pending = members.map(async (member) => ({
-      member,
-      response: await readSlowRequests(page.calls, member.id, signal),
-    }))
-    const responses = await Promise.all(pending)
-    const notes = responses.flatMap(({ member, response }) =>
-      typeof response === 'string'
-        ? [h('p', { class: 'note' }, `${member.name} ${REASONS[response]}.`)]
-        : [],
-    )
-    const requests = responses
-      .flatMap(({ member, response }) =>
-        typeof response === 'string' ? [] : response.map((request) => ({ ...request, member })),
-      )
-      .sort((one, other) => other.tookSeconds - one.tookSeconds)
-    if (requests.length === 0)
-      return [...notes, emptyBox('No requests were recorded in the last hour.')]
-    return [...notes, slowestTable(requests.slice(0, SHOWN_MAX))]
-  }
-  const show = button('Show', () => {
-    show.textContent = 'Refresh'
-    void fill({ ...options, region, load })
-  })
-  const element = h(
-    'section',
-    { class: 'card' },
-    h('div', { class: 'bar title' }, h('h2', {}, 'Slowest requests of the last hour'), show),
-    region,
-  )
-  return {
-    element,
-    offer(current) {
-      members = current
+/** The slowest requests of all members. */
+export const createSlowestCard = (options: ViewOptions): HTMLElement =>
+  membersCard(options, {
+    title: 'Slowest requests of the last hour',
+    subject: 'slow requests',
+    label: 'Show',
+    async read({ id, name }) {
+      const found = await readSlowRequests(options.page.calls, id, options.signal)
+      return typeof found === 'string' ? found : found.map((one) => ({ ...one, member: name }))
     },
-  }
-}
+    show(reports) {
+      const requests = reports.flat().sort((one, other) => other.tookSeconds - one.tookSeconds)
+      if (requests.length === 0) return [emptyBox('No requests were recorded in the last hour.')]
+      return [slowestTable(requests.slice(0, SHOWN_MAX))]
+    },
+  })
 
-const slowestTable = (
-  requests: readonly (SlowRequest & { readonly member: NamedMember })[],
-): HTMLElement =>
+const slowestTable = (requests: readonly (SlowRequest & { member: string })[]): HTMLElement =>
   table(
     'Slowest requests',
     ['Latency', 'Request', 'Keys', 'Time', 'Member'],
@@ -83,8 +36,8 @@ const slowestTable = (
         latencyText(request.tookSeconds),
         [typeText(request), request.hasFailed && h('span', { class: 'mark bad' }, 'failed')],
         keysOf(request),
-        new Date(request.endedMs).toTimeString().slice(0, 8),
-        request.member.name,
+        timeText(request.endedMs),
+        request.member,
       ),
     ),
   )
@@ -99,7 +52,7 @@ function typeText({ type, operations }: SlowRequest): string {
 function keysOf({ key, end, isTruncated, operations }: SlowRequest): Child[] {
   const attributes = { class: 'code' }
   const more = operations > 1 ? ' and others' : ''
-  if (isTruncated) return [h('span', attributes, `${nameOfKey(key)}…`), ' (truncated)', more]
+  if (isTruncated) return [h('span', attributes, `${shownName(key)}…`), ' (truncated)', more]
   const kind = rangeKind(key, end)
   const text = rangeText(key, end)
   if (kind === 'key') return [link(text, writeAddress('keys', { key }), attributes), more]

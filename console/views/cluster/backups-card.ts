@@ -3,7 +3,7 @@ import { restoreLossSeconds, restoreLossText } from '../../../src/diagnosis/rest
 import { type BackupState, backupsOf } from '../../data/cluster/backup-state.js'
 import { type ClusterReport, nameOf } from '../../data/cluster/examination.js'
 import { durationText } from '../../data/format-numbers.js'
-import { type Child, h, row, table } from '../../page/elements.js'
+import { type Child, h, paragraph, row, table } from '../../page/elements.js'
 
 const COLUMNS = [
   'Member',
@@ -24,11 +24,9 @@ export function backupsContent(report: ClusterReport): Child[] {
   const lossSeconds = restoreLossSeconds(report.members)
   return [
     h('h2', {}, 'Backups'),
-    lossSeconds !== undefined && h('p', {}, restoreLossText(lossSeconds, durationText)),
+    lossSeconds !== undefined && paragraph(restoreLossText(lossSeconds, durationText)),
     backups.length === 0
-      ? h(
-          'p',
-          {},
+      ? paragraph(
           `${who} has made an automatic backup. To enable backups, start a member with `,
           h('code', {}, '--backup-dir'),
           '. Its first backup starts within a minute.',

@@ -3,19 +3,22 @@ import { quantileBetween } from '../../../src/diagnosis/histogram.js'
 import type { MemberMetrics } from '../../../src/diagnosis/member-metrics.js'
 import { writeAddress } from '../../data/address.js'
 import { latencyText, rateText, sizeText } from '../../data/format-numbers.js'
-import { idName } from '../../data/hex-ids.js'
-import { type ClusterState, healthOf, readCluster } from '../../member/cluster-reader.js'
-import { CallFailure } from '../../member/member-client.js'
-import { button, fact, h, link, present } from '../../page/elements.js'
-import { patch } from '../../page/patch.js'
-import { failureBox, isAborted, repeat, type View, type ViewOptions } from '../../page/view.js'
+import {
+  type ClusterState,
+  healthOf,
+  nameOfMember,
+  readCluster,
+} from '../../member/cluster-reader.js'
+import type { Child } from '../../page/elements.js'
+import { button, fact, h, keyed, link, paragraph, titleBar } from '../../page/elements.js'
+import { live } from '../../page/live.js'
+import type { View, ViewOptions } from '../../page/view.js'
 import { diagnosisCards } from './diagnosis-cards.js'
 import { memberDialogs } from './member-dialogs.js'
 import { membersTable } from './members-table.js'
 import { metricCard } from './metric-card.js'
 import { tenantsCard } from './tenants-card.js'
 
-const INTERVAL_MS = 2000
 const P99 = 0.99
 const FSYNC = 'etcd_disk_wal_fsync_duration_seconds'
 const COMMIT = 'etcd_disk_backend_commit_duration_seconds'
@@ -24,65 +27,36 @@ const HIGH_USE = 0.8
 
 /** The cluster's status and current load, as this member sees them. */
 export function createClusterView({ page, signal }: ViewOptions): View {
-  const summary = h('div', {}, h('p', { class: 'state', role: 'status' }, 'Loading…'))
-  const members = h('section', { class: 'card' })
-  const tenants = h('div')
+  const region = h('div')
   const rates = createRates()
   const diagnosis = diagnosisCards({ page, signal })
-  const cards = [diagnosis.findings, rates.element, members, diagnosis.backups, tenants]
-  const body = h('div', { hidden: true }, ...cards)
-  const element = h('div', {}, h('h1', {}, 'Cluster'), summary, body)
-  let latest: ClusterState | undefined
-  let drawnAt = ''
-  const dialogs = memberDialogs({
-    page,
-    state: () => {
-      if (latest === undefined) throw new Error('The members are not known yet.')
-      return latest
-    },
-    onDone: () => void refresh(),
-  })
-
-  const draw = (state: ClusterState): void => {
-    latest = state
-    drawnAt = new Date().toTimeString().slice(0, 8)
+  const load = async (): Promise<Child[]> => {
+    const state = await readCluster(page.calls, signal)
+    const dialogs = memberDialogs(page, state)
     rates.show(state.metrics)
     diagnosis.update(state)
-    body.hidden = false
-    patch(summary, [...healthBoxes(state), ...alarmBoxes(state), summaryCard(state)])
-    const add = button('Add a member…', () => dialogs.add())
-    patch(members, [
-      h('div', { class: 'bar title' }, h('h2', {}, 'Members'), add),
-      membersTable(state, dialogs),
-    ])
-    patch(tenants, present([tenantsCard(state.metrics)]))
+    const add = button('Add a member…', dialogs.add)
+    const title = titleBar('Members', add)
+    return [
+      ...healthBoxes(state),
+      ...alarmBoxes(state),
+      summaryCard(state),
+      diagnosis.findings,
+      rates.element,
+      keyed('members', h('section', { class: 'card' }, title, membersTable(state, dialogs))),
+      diagnosis.backups,
+      tenantsCard(state.metrics),
+    ]
   }
-  const refresh = async (): Promise<void> => {
-    try {
-      draw(await readCluster(page.calls, signal))
-    } catch (error) {
-      if (signal.aborted || isAborted(error)) return
-      // The summary would still say "healthy", so it is replaced. The other cards are dated.
-      const stale = `The data below is from ${drawnAt}, and may be out of date.`
-      const isGone = error instanceof CallFailure && error.kind === 'unreachable'
-      const boxes = [
-        (!isGone || body.hidden === true) && failureBox(error),
-        !body.hidden && h('p', { class: 'state weak' }, stale),
-      ]
-      patch(summary, present(boxes))
-    }
-  }
-  void repeat(INTERVAL_MS, signal, refresh)
-  return { element, show: () => undefined }
+  live({ page, signal, region, load })
+  return { element: h('div', {}, h('h1', {}, 'Cluster'), region), show: () => undefined }
 }
 
 const HEALTH_MARKS = { good: 'mark good', weak: 'mark weak', bad: 'mark bad' } as const
 
 function summaryCard(state: ClusterState): HTMLElement {
-  const { status, members, metrics } = state
+  const { status, metrics } = state
   const health = healthOf(state)
-  const nameOf = (id: string | undefined): string =>
-    members.find(({ ID }) => ID === id)?.name || (id === undefined ? 'none' : idName(id))
   const own = status.header.member_id
   const quota = metrics?.value('etcd_server_quota_backend_bytes') ?? 0
   const size = metrics?.value('etcd_server_quota_backend_used_bytes') || Number(status.dbSize ?? 0)
@@ -91,12 +65,14 @@ function summaryCard(state: ClusterState): HTMLElement {
   const leader = status.leader
   return h(
     'dl',
-    { class: 'card facts' },
+    { class: 'card facts current-only' },
     fact('Cluster', h('span', { class: HEALTH_MARKS[health.kind] }, health.text)),
-    fact('This member', nameOf(own)),
+    fact('This member', nameOfMember(state, own)),
     fact(
       'Leader',
-      leader === undefined ? h('span', { class: 'mark bad' }, 'no leader') : nameOf(leader),
+      leader === undefined
+        ? h('span', { class: 'mark bad' }, 'no leader')
+        : nameOfMember(state, leader),
     ),
     release !== undefined && fact('Release', release),
     fact('etcd version', status.version),
@@ -135,7 +111,7 @@ function healthBoxes(state: ClusterState): HTMLElement[] {
     class: isBad ? 'state failure' : 'state weak',
     role: isBad ? 'alert' : 'status',
   }
-  return [h('div', attributes, h('p', {}, advice, deadText(state)))]
+  return [h('div', attributes, paragraph(advice, deadText(state)))]
 }
 
 const ALARMS: Readonly<Record<string, string>> = {
@@ -148,9 +124,7 @@ function alarmBoxes({ alarms, members, status }: ClusterState): HTMLElement[] {
     h(
       'div',
       { class: 'state failure', role: 'alert' },
-      h(
-        'p',
-        {},
+      paragraph(
         `${members.find(({ ID }) => ID === memberID)?.name ?? ''}: alarm ${alarm}. `,
         ALARMS[alarm],
       ),

@@ -1,8 +1,8 @@
-import { countText } from '../../../src/base/format/count-text.js'
+import { countOf, countText } from '../../../src/base/format/count-text.js'
 import { writeAddress } from '../../data/address.js'
 import type { Alarm } from '../../data/cluster/alarms.js'
+import { diagnoseSpace } from '../../data/cluster/examination.js'
 import { sizeText } from '../../data/format-numbers.js'
-import { idName } from '../../data/hex-ids.js'
 import {
   type ClusterState,
   healthOf,
@@ -11,93 +11,87 @@ import {
   readCluster,
 } from '../../member/cluster-reader.js'
 import type { MemberEntry, StatusResponse } from '../../member/messages.js'
-import { button, type Child, h, link } from '../../page/elements.js'
-import { showFormDialog } from '../../page/form-dialog.js'
-import { fill, type View, type ViewOptions } from '../../page/view.js'
+import { readClusterReport } from '../../member/report-reader.js'
+import { act, oneChange } from '../../page/act.js'
+import { button, type Child, card, h, link, paragraph } from '../../page/elements.js'
+import { live } from '../../page/live.js'
+import type { View, ViewOptions } from '../../page/view.js'
+import { findingsContent } from './diagnosis-cards.js'
 import { startSnapshotDownload } from './snapshot-job.js'
 
-const card = (title: string, ...children: readonly Child[]): HTMLElement =>
-  h('section', { class: 'card' }, h('h2', {}, title), ...children)
+/** Each check of the space scrapes the metrics of every member. */
+const SPACE_INTERVAL_MS = 10_000
 
 /** Maintenance operations. Irreversible ones ask for confirmation. */
 export function createMaintenanceView(options: ViewOptions): View {
   const { signal, page } = options
   const region = h('div')
-  const load = (): void =>
-    void fill({
-      ...options,
-      region,
-      load: async () => {
-        const state = await readCluster(page.calls, signal)
-        const parts = { ...options, state, reload: load }
-        const { kind, advice } = healthOf(state)
-        return [
-          kind === 'bad' &&
-            advice !== undefined &&
-            h('p', { class: 'state failure', role: 'alert' }, advice),
-          alarmsCard(parts),
-          snapshotCard(parts),
-          compactCard(parts),
-          defragmentCard(parts),
-          leaderCard(parts),
-        ]
-      },
-    })
-  load()
+  const space = h('div')
+  const loadSpace = async (): Promise<Child[]> => {
+    const state = await readCluster(page.calls, signal)
+    const findings = diagnoseSpace(await readClusterReport(page.calls, state, signal))
+    return [findings.length > 0 && card('Space', ...findingsContent(findings))]
+  }
+  const load = async (): Promise<Child[]> => {
+    const state = await readCluster(page.calls, signal)
+    const parts = { ...options, state }
+    const { kind, advice } = healthOf(state)
+    return [
+      kind === 'bad' &&
+        advice !== undefined &&
+        h('p', { class: 'state failure', role: 'alert' }, advice),
+      alarmsCard(parts),
+      space,
+      snapshotCard(parts),
+      compactCard(parts),
+      defragmentCard(parts),
+      leaderCard(parts),
+    ]
+  }
+  live({ ...options, region, load })
+  live({ ...options, region: space, load: loadSpace, intervalMs: SPACE_INTERVAL_MS })
   return { element: h('div', {}, h('h1', {}, 'Maintenance'), region), show: () => undefined }
 }
 
 interface CardOptions extends ViewOptions {
   readonly state: ClusterState
-  readonly reload: () => void
 }
 
-function alarmsCard({ page, signal, state, reload }: CardOptions): HTMLElement | undefined {
+function alarmsCard({ page, state }: CardOptions): HTMLElement | undefined {
   if (state.alarms.length === 0) return undefined
   const nameOf = ({ memberID, alarm }: Alarm): string =>
     `${alarm} on ${nameOfMember(state, memberID)}`
-  /** Undefined = all alarms that are active now. */
-  const disarm = async (only: Alarm | undefined): Promise<void> => {
-    const { alarms } = await readCluster(page.calls, signal)
-    const chosen = alarms.filter(
-      (one) => only === undefined || (one.alarm === only.alarm && one.memberID === only.memberID),
-    )
-    const others = alarms.filter((one) => !chosen.includes(one))
+  const disarm = async (chosen: readonly Alarm[]): Promise<void> => {
+    const others = state.alarms.filter((one) => !chosen.includes(one))
     const effect =
       others.length === 0
         ? 'The cluster will accept writes again. An alarm returns if its cause remains.'
         : `Writes will still be rejected, because these alarms remain: ${others.map(nameOf).join(', ')}.`
-    if (chosen.length > 0) {
-      await showFormDialog({
-        title: `Disarm ${chosen.map(nameOf).join(', ')}?`,
-        text: [h('p', {}, effect)],
-        action: 'Disarm',
-        submit: async () => {
-          for (const one of chosen)
-            await page.calls.call('maintenance/alarm', { action: 'DEACTIVATE', ...one })
-        },
-      })
-    }
-    reload()
+    await act(page, {
+      title: `Disarm ${chosen.map(nameOf).join(', ')}?`,
+      text: [effect],
+      action: 'Disarm',
+      submit: async (_, calls) => {
+        for (const one of chosen)
+          await calls.call('maintenance/alarm', { action: 'DEACTIVATE', ...one })
+        return `${countOf(chosen.length, 'alarm was', 'alarms were')} disarmed.`
+      },
+    })
   }
   const rows = state.alarms.map((one) =>
-    h(
-      'p',
-      {},
+    paragraph(
       h('span', { class: 'mark bad' }, one.alarm),
       ` ${nameOfMember(state, one.memberID)} `,
-      button('Disarm…', () => disarm(one)),
+      button('Disarm…', () => disarm([one])),
     ),
   )
   return card(
     'Alarms',
-    h(
-      'p',
-      {},
+    paragraph(
       'NOSPACE: delete keys and compact, then disarm. CORRUPT: first follow the finding on the Cluster page.',
     ),
     ...rows,
-    rows.length > 1 && button('Disarm all…', () => disarm(undefined)),
+    rows.length > 1 && button('Disarm all…', () => disarm(state.alarms)),
   )
 }
 
@@ -105,9 +99,7 @@ function snapshotCard({ page, state }: CardOptions): HTMLElement {
   const name = nameOfMember(state, state.status.header.member_id)
   return card(
     'Backup',
-    h(
-      'p',
-      {},
+    paragraph(
       'A snapshot contains this member’s keys, leases, users and roles, including those of the v2 API. ',
       'Restore it with ',
       h('code', {}, 'etcdutl snapshot restore'),
@@ -117,18 +109,14 @@ function snapshotCard({ page, state }: CardOptions): HTMLElement {
   )
 }
 
-function compactCard({ page, signal, reload }: CardOptions): HTMLElement {
+function compactCard({ page, signal }: CardOptions): HTMLElement {
   const compact = async (): Promise<void> => {
     const { header } = await page.calls.call<StatusResponse>('maintenance/status', {}, signal)
     const { revision = '0' } = header
-    const isDone = await showFormDialog({
+    await act(page, {
       title: 'Compact the history?',
       text: [
-        h(
-          'p',
-          {},
-          'Older versions are deleted permanently, so earlier deletions can no longer be undone. Current values are kept.',
-        ),
+        'Older versions are deleted permanently, so earlier deletions can no longer be undone. Current values are kept.',
       ],
       fields: [
         {
@@ -141,44 +129,31 @@ function compactCard({ page, signal, reload }: CardOptions): HTMLElement {
       ],
       action: 'Compact',
       isDangerous: true,
-      submit: (given) =>
-        page.calls.call('kv/compaction', { revision: given.revision, physical: true }),
+      submit: oneChange('kv/compaction', { physical: true }, 'The history was compacted.'),
     })
-    if (!isDone) return
-    page.notify('The history was compacted.')
-    reload()
   }
   return card(
     'Compact',
-    h('p', {}, 'Old versions of keys are kept until a compaction.'),
+    paragraph('Old versions of keys are kept until a compaction.'),
     button('Compact…', compact),
   )
 }
 
-function defragmentCard({ page, state, reload }: CardOptions): HTMLElement {
+function defragmentCard({ page, state }: CardOptions): HTMLElement {
   const { dbSize = '0', dbSizeInUse = '0', header } = state.status
   const defragment = async (): Promise<void> => {
-    const isDone = await showFormDialog({
+    await act(page, {
       title: `Defragment ${nameOfMember(state, header.member_id)}?`,
       text: [
-        h(
-          'p',
-          {},
-          'The member may respond slowly meanwhile. Defragment one member at a time, and the leader last.',
-        ),
+        'The member may respond slowly meanwhile. Defragment one member at a time, and the leader last.',
       ],
       action: 'Defragment',
-      submit: () => page.calls.call('maintenance/defragment'),
+      submit: oneChange('maintenance/defragment', {}, 'The member was defragmented.'),
     })
-    if (!isDone) return
-    page.notify('The member was defragmented.')
-    reload()
   }
   return card(
     'Defragment',
-    h(
-      'p',
-      {},
+    paragraph(
       `Reclaims the disk space of compacted revisions. Currently ${sizeText(Number(dbSizeInUse))} of ${sizeText(Number(dbSize))} are in use.`,
     ),
     button('Defragment this member…', defragment),
@@ -192,48 +167,41 @@ const successorsOf = (state: ClusterState): readonly MemberEntry[] =>
       ID !== state.status.leader && isLearner !== true && isConnected(state, ID) !== false,
   )
 
-function leaderCard({ page, signal, state, reload }: CardOptions): HTMLElement {
+function leaderCard({ page, state }: CardOptions): HTMLElement {
   const { leader, header } = state.status
   if (leader === undefined)
-    return card('Transfer leadership', h('p', {}, 'This member has no leader.'))
+    return card('Transfer leadership', paragraph('This member has no leader.'))
   if (leader !== header.member_id) {
     const membersLink = link('the Cluster view', writeAddress('cluster'))
     return card(
       'Transfer leadership',
-      h(
-        'p',
-        {},
+      paragraph(
         `Only the leader can transfer leadership. Open the console of ${nameOfMember(state, leader)} from `,
         membersLink,
         '.',
       ),
     )
   }
+  const others = successorsOf(state)
   const move = async (): Promise<void> => {
-    const current = await readCluster(page.calls, signal)
-    const others = successorsOf(current)
-    if (current.status.leader !== leader || others.length === 0) return reload()
-    const isDone = await showFormDialog({
+    await act(page, {
       title: 'Transfer leadership?',
-      text: [h('p', {}, 'Writes pause briefly during the transfer.')],
+      text: ['Writes pause briefly during the transfer.'],
       fields: [
         {
           name: 'targetID',
           label: 'New leader',
-          options: others.map(({ ID, name = '' }) => [ID, name || idName(ID)]),
+          options: others.map(({ ID }) => [ID, nameOfMember(state, ID)]),
         },
       ],
       action: 'Transfer',
-      submit: ({ targetID }) => page.calls.call('maintenance/transfer-leadership', { targetID }),
+      submit: oneChange('maintenance/transfer-leadership', {}, 'Leadership was transferred.'),
     })
-    if (!isDone) return
-    page.notify('Leadership was transferred.')
-    reload()
   }
-  const isAlone = successorsOf(state).length === 0
+  const isAlone = others.length === 0
   return card(
     'Transfer leadership',
-    h('p', {}, isAlone ? 'No other voting member is connected.' : 'This member is the leader.'),
+    paragraph(isAlone ? 'No other voting member is connected.' : 'This member is the leader.'),
     button('Transfer…', move, { disabled: isAlone }),
   )
 }

@@ -14,16 +14,11 @@ import {
   votersOf,
 } from '../../member/cluster-reader.js'
 import type { MemberEntry } from '../../member/messages.js'
+import { act, oneChange } from '../../page/act.js'
+import type { Child } from '../../page/elements.js'
 import { h } from '../../page/elements.js'
-import { type FormField, showFormDialog } from '../../page/form-dialog.js'
+import { type FormField, showFormDialog, showNotice } from '../../page/form-dialog.js'
 import type { Page } from '../../page/view.js'
-
-interface MemberDialogsOptions {
-  readonly page: Page
-  /** Returns the latest cluster state. Called when a dialog opens. */
-  readonly state: () => ClusterState
-  readonly onDone: () => void
-}
 
 interface MemberAddResponse {
   readonly member: MemberEntry
@@ -50,9 +45,9 @@ const showStartCommand = (command: string): Promise<boolean> =>
   showFormDialog({
     title: 'Start the new member',
     text: [
-      h('p', {}, 'Run this command on its host, with an empty data directory:'),
+      'Run this command on its host, with an empty data directory:',
       h('pre', { class: 'command', tabindex: 0 }, command),
-      h('p', {}, 'Add the other flags that your members use, such as certificates.'),
+      'Add the other flags that your members use, such as certificates.',
     ],
     action: 'Done',
     isNotice: true,
@@ -61,13 +56,12 @@ const showStartCommand = (command: string): Promise<boolean> =>
 /**
  * The dialogs for membership changes. Each names the member and explains the effect on the quorum.
  */
-export function memberDialogs({ page, state, onDone }: MemberDialogsOptions) {
-  const { calls } = page
+export function memberDialogs(page: Page, state: ClusterState) {
   return {
     async add(): Promise<void> {
-      const { count, connected } = votersOf(state())
+      const { count, connected } = votersOf(state)
       let command = ''
-      const isDone = await showFormDialog({
+      const isDone = await act(page, {
         title: 'Add a member',
         fields: [
           NAME,
@@ -86,7 +80,7 @@ export function memberDialogs({ page, state, onDone }: MemberDialogsOptions) {
           },
         ],
         action: 'Add',
-        submit: async (given) => {
+        submit: async (given, calls) => {
           const settings = settingsOf(given)
           checkStartSettings(settings, await readMembers(calls))
           const { member, members } = await calls.call<MemberAddResponse>('cluster/member/add', {
@@ -94,11 +88,10 @@ export function memberDialogs({ page, state, onDone }: MemberDialogsOptions) {
             isLearner: given.isLearner !== undefined,
           })
           command = startCommand(settings, member, members)
+          return 'The member was added.'
         },
       })
-      if (!isDone) return
-      onDone()
-      await showStartCommand(command)
+      if (isDone) await showStartCommand(command)
     },
 
     /** Shows the command for a member that was added, but has not started. */
@@ -106,14 +99,11 @@ export function memberDialogs({ page, state, onDone }: MemberDialogsOptions) {
       let command = ''
       const isDone = await showFormDialog({
         title: 'Start command',
-        text: [
-          identity(member),
-          h('p', {}, 'The cluster learns these settings when the member starts.'),
-        ],
+        text: [identity(member), 'The cluster learns these settings when the member starts.'],
         fields: [NAME, CLIENT_URLS],
         action: 'Show',
         submit: async (given) => {
-          const members = await readMembers(calls)
+          const members = await readMembers(page.calls)
           checkStartSettings(settingsOf(given), members)
           command = startCommand(settingsOf(given), member, members)
         },
@@ -122,48 +112,33 @@ export function memberDialogs({ page, state, onDone }: MemberDialogsOptions) {
     },
 
     async promote(member: MemberEntry): Promise<void> {
-      const { count, connected } = votersOf(state())
-      const runs = isConnected(state(), member.ID) === true
+      const { count, connected } = votersOf(state)
+      const runs = isConnected(state, member.ID) === true
       const after = { count: count + 1, connected: connected + (runs ? 1 : 0) }
-      const name = nameOfMember(state(), member.ID)
-      const isDone = await showFormDialog({
+      const name = nameOfMember(state, member.ID)
+      await act(page, {
         title: `Promote ${name}?`,
-        text: [
-          identity(member),
-          h('p', {}, `It becomes a voter. The cluster will have ${votesText(after)}`),
-        ],
+        text: [identity(member), `It becomes a voter. The cluster will have ${votesText(after)}`],
         action: 'Promote',
-        submit: () => calls.call('cluster/member/promote', { ID: member.ID }),
+        submit: oneChange('cluster/member/promote', { ID: member.ID }, `${name} was promoted.`),
       })
-      if (!isDone) return
-      page.notify(`${name} was promoted.`)
-      onDone()
     },
 
     async remove(member: MemberEntry): Promise<void> {
-      const name = nameOfMember(state(), member.ID)
-      if (votersOf(state(), member.ID).count === 0) {
+      const name = nameOfMember(state, member.ID)
+      if (votersOf(state, member.ID).count === 0) {
         const reason =
           'It is the only voter, and a cluster needs one. Add or promote another member first.'
-        const text = [h('p', {}, reason)]
-        await showFormDialog({
-          title: `${name} cannot be removed`,
-          text,
-          action: 'Close',
-          isNotice: true,
-        })
+        await showNotice(`${name} cannot be removed`, reason)
         return
       }
-      const isDone = await showFormDialog({
+      await act(page, {
         title: `Remove ${name}?`,
-        text: [identity(member), ...removalTexts(state(), member).map((text) => h('p', {}, text))],
+        text: [identity(member), ...removalTexts(state, member)],
         action: 'Remove',
         isDangerous: true,
-        submit: () => calls.call('cluster/member/remove', { ID: member.ID }),
+        submit: oneChange('cluster/member/remove', { ID: member.ID }, `${name} was removed.`),
       })
-      if (!isDone) return
-      page.notify(`${name} was removed.`)
-      onDone()
     },
   }
 }
@@ -172,20 +147,17 @@ const identity = ({ ID, peerURLs = [] }: MemberEntry): HTMLElement =>
   h('p', { class: 'code' }, `${idName(ID)} ${peerURLs.join(' ')}`)
 
 /** The consequences of removing a member, most important first. */
-function removalTexts(state: ClusterState, member: MemberEntry): readonly string[] {
+function removalTexts(state: ClusterState, member: MemberEntry): readonly Child[] {
   const { ID, isLearner = false } = member
   const { status } = state
   const others = votersOf(state, ID)
   return [
-    ...(isLearner
-      ? ['It is a learner, so the quorum does not change.']
-      : [`The cluster will have ${votesText(others)}`]),
-    ...(ID === status.leader
-      ? ['It is the leader, so writes pause until a new leader is elected.']
-      : []),
-    ...(ID === status.header.member_id
-      ? ['It serves this console. Afterwards, use the console of another member.']
-      : []),
+    isLearner
+      ? 'It is a learner, so the quorum does not change.'
+      : `The cluster will have ${votesText(others)}`,
+    ID === status.leader && 'It is the leader, so writes pause until a new leader is elected.',
+    ID === status.header.member_id &&
+      'It serves this console. Afterwards, use the console of another member.',
     'A removed member cannot rejoin with its data. You can add it again with an empty data directory.',
   ]
 }

@@ -4,16 +4,13 @@ import { latencyText } from '../../data/format-numbers.js'
 import { idName } from '../../data/hex-ids.js'
 import { type ClusterState, isConnected, nameOfMember } from '../../member/cluster-reader.js'
 import type { MemberEntry } from '../../member/messages.js'
-import { button, type Child, h, link, row, table } from '../../page/elements.js'
+import { bar, button, type Child, h, keyed, link, row, table } from '../../page/elements.js'
+import type { memberDialogs } from './member-dialogs.js'
 
-/** The actions on a member. Each asks for confirmation. */
-interface MemberActions {
-  showCommand(member: MemberEntry): Promise<void>
-  promote(member: MemberEntry): Promise<void>
-  remove(member: MemberEntry): Promise<void>
-}
-
-export function membersTable(state: ClusterState, actions: MemberActions): HTMLElement {
+export function membersTable(
+  state: ClusterState,
+  actions: ReturnType<typeof memberDialogs>,
+): HTMLElement {
   const { status, members } = state
   const own = status.header.member_id
   const rows = members.map((member) => {
@@ -31,20 +28,17 @@ export function membersTable(state: ClusterState, actions: MemberActions): HTMLE
       h('span', { class: ROLE_MARKS[role] }, role),
       isOwn ? 'this member' : connection(state, ID),
       [...lines('clients', clientURLs), ...lines('peers', peerURLs)],
-      h(
-        'div',
-        { class: 'bar' },
+      bar(
         !isOwn &&
           href !== undefined &&
           link('Console', href, { class: 'button', ...of('Console of') }),
         !name &&
           button('Start command…', () => actions.showCommand(member), of('Start command of')),
-        isLearner && button('Promote…', () => actions.promote(member), of('Promote')),
+        isLearner && !!name && button('Promote…', () => actions.promote(member), of('Promote')),
         button('Remove…', () => actions.remove(member), { class: 'danger', ...of('Remove') }),
       ),
     )
-    cells.dataset.key = ID
-    return cells
+    return keyed(ID, cells)
   })
   return table('Members', ['Name', 'Role', 'Connection', 'URLs', ''], rows)
 }

@@ -1,10 +1,13 @@
+import { failureText } from '../../../src/base/failure-text.js'
 import { sanitizeFileName } from '../../data/file-name.js'
 import { sizeText } from '../../data/format-numbers.js'
-import { type Job, jobsOf } from '../../jobs/job-list.js'
+import type { Job } from '../../jobs/job-list.js'
+import { startJob } from '../../jobs/job-panel.js'
 import { needsV2User, readSnapshot } from '../../member/snapshot-reader.js'
-import { button, download, h } from '../../page/elements.js'
+import { download } from '../../page/elements.js'
 import { showFormDialog } from '../../page/form-dialog.js'
-import { messageOf, type Page } from '../../page/view.js'
+import { loginFields } from '../../page/sign-in-dialog.js'
+import type { Page } from '../../page/view.js'
 
 type ReadOptions = Parameters<typeof readSnapshot>[0]
 
@@ -12,7 +15,6 @@ type ReadOptions = Parameters<typeof readSnapshot>[0]
 export function startSnapshotDownload(page: Page, memberName: string): void {
   const job: Job = {
     title: `Download a snapshot of ${memberName}`,
-    writesKeys: false,
     async run({ signal, progress }) {
       const onProgress = (received: number, total: number): void =>
         progress(`${sizeText(received)} of ${sizeText(total)}`, received / total)
@@ -22,18 +24,16 @@ export function startSnapshotDownload(page: Page, memberName: string): void {
           needsV2User(error) ? readAsV2User(options) : Promise.reject(error),
         )
         .catch((error: unknown) => {
-          throw new Error(`Nothing was saved. Cause: ${messageOf(error)}`, { cause: error })
+          throw new Error(`Nothing was saved. Cause: ${failureText(error)}`, { cause: error })
         })
       const time = new Date().toISOString().slice(0, 19).replace(/\D/g, '-')
       const name = `etcd-${sanitizeFileName(memberName)}-${time}.db`
       download(name, [blob])
       return `${sizeText(blob.size)} saved as ${name}.`
     },
-    nextSteps: (isComplete) => [
-      !isComplete && button('Try again', async () => jobsOf(page).start(job)),
-    ],
+    nextSteps: (isComplete) => [!isComplete && ['Try again', () => startJob(page, job)]],
   }
-  jobsOf(page).start(job)
+  startJob(page, job)
 }
 
 /** The dialog closes at the first chunk, which shows that the member has accepted the user. */
@@ -41,13 +41,8 @@ async function readAsV2User(options: ReadOptions): Promise<Blob> {
   let reading: Promise<Blob> | undefined
   const isAccepted = await showFormDialog({
     title: 'Sign in to the v2 API',
-    text: [
-      h('p', {}, 'A snapshot contains the v2 data, so it needs a v2 user with the root role.'),
-    ],
-    fields: [
-      { name: 'name', label: 'User', value: 'root' },
-      { name: 'password', label: 'Password', type: 'password' },
-    ],
+    text: ['A snapshot contains the v2 data, so it needs a v2 user with the root role.'],
+    fields: loginFields('root'),
     action: 'Download',
     submit: ({ name = '', password = '' }) =>
       new Promise<void>((resolve, reject) => {

@@ -1,7 +1,7 @@
 import type { MemberMetrics } from '../../../src/diagnosis/member-metrics.js'
 import { writeAddress } from '../../data/address.js'
 import { type TenantUsage, tenantsOf } from '../../data/cluster/tenant-usage.js'
-import { type Child, h, link, row, table } from '../../page/elements.js'
+import { type Child, h, link, row, table, titleBar } from '../../page/elements.js'
 
 /** Each tenant's usage and limits; undefined = there are no tenants. */
 export function tenantsCard(metrics: MemberMetrics | undefined): HTMLElement | undefined {
@@ -18,12 +18,7 @@ export function tenantsCard(metrics: MemberMetrics | undefined): HTMLElement | u
   return h(
     'section',
     { class: 'card' },
-    h(
-      'div',
-      { class: 'bar title' },
-      h('h2', {}, 'Tenants'),
-      link('Manage tenants', writeAddress('users')),
-    ),
+    titleBar('Tenants', link('Manage tenants', writeAddress('users'))),
     table('Tenants', columns, tenants.map(tenantRow)),
   )
 }

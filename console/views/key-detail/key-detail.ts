@@ -1,19 +1,19 @@
 import { type ByteString, fromBase64 } from '../../../src/base/bytes/byte-string.js'
 import { countText } from '../../../src/base/format/count-text.js'
-import { nameOfKey } from '../../../src/base/format/key-name.js'
 import { writeAddress } from '../../data/address.js'
 import { leaseName } from '../../data/hex-ids.js'
+import { shownName } from '../../data/keys/shown-name.js'
 import { kubernetesOwns } from '../../data/kubernetes/kubernetes-owned.js'
 import type { ValueFormat } from '../../data/values/value-formats.js'
-import { followKey } from '../../member/key-follower.js'
 import type { KeyReader } from '../../member/key-reader.js'
 import { KeyWriter } from '../../member/key-writer.js'
 import type { KeyValue } from '../../member/messages.js'
-import { busyButton } from '../../page/busy-button.js'
+import { act } from '../../page/act.js'
 import { button, fact, h, link, present } from '../../page/elements.js'
 import { showFormDialog } from '../../page/form-dialog.js'
+import { live } from '../../page/live.js'
 import { patch } from '../../page/patch.js'
-import { emptyBox, fill, messageOf, type ViewOptions } from '../../page/view.js'
+import { emptyBox, type ViewOptions } from '../../page/view.js'
 import { pinButton } from '../keys/bookmarks-box.js'
 import { type Draft, newDraft } from './drafts.js'
 import { KeyEditor } from './key-editor.js'
@@ -22,21 +22,20 @@ import { ownershipNote, restoreWhole } from './kubernetes-owned-box.js'
 import { missingKey } from './missing-key.js'
 import { valueBox } from './value-box.js'
 
-const LIVE_INTERVAL_MS = 250
-const LIVE_RETRY_MS = 2000
+const INTERVAL_MS = 1000
+const CHANGED =
+  'Nothing was deleted, because another client has changed the key. Click “Delete” again to delete it whatever its value.'
+const CREATED_AGAIN =
+  'The key was deleted, and another client has created it again. Close this dialog to see the new key.'
 
 interface KeyDetailOptions extends ViewOptions {
   readonly reader: KeyReader
   readonly key: ByteString
   /** Shows the key at this revision, read-only. */
   readonly revision: string | undefined
-  /** Called when keys were created or deleted. */
-  readonly onTreeChanged: () => void
-  /** Called when the key has a new version, or is gone. */
-  readonly onValueChanged: () => void
   /** Restores the key to the revision shown. */
   readonly onRestore: () => Promise<void>
-  readonly onCopy: (value: ByteString) => void
+  readonly onCopy: (value: ByteString) => unknown
   /** Called when the key was pinned or unpinned. */
   readonly onPin: () => void
 }
@@ -48,14 +47,10 @@ export class KeyDetail {
   /** Undefined = the key does not exist. */
   #current: KeyValue | undefined
   #isLoaded = false
-  /** The latest read. Reads run one after another, so that an older response never wins. */
-  #reading: Promise<unknown> = Promise.resolve()
   #tab: 'value' | 'history' = 'value'
   #format: ValueFormat | undefined
   #history: KeyHistoryBox | undefined
   #editing: Readonly<{ editor: KeyEditor; end: AbortController }> | undefined
-  readonly #region = h('div')
-  readonly #stale = h('p', { class: 'state weak', role: 'status', hidden: true })
   readonly #content = h('div')
   readonly #facts = h('dl', { class: 'facts before' })
   readonly #ownership = h('div', { class: 'before' })
@@ -80,7 +75,7 @@ export class KeyDetail {
         this.#valueTab,
         this.#historyTab,
       ),
-      isLive ? this.#editButton : busyButton('Restore…', options.onRestore),
+      isLive ? this.#editButton : button('Restore…', options.onRestore),
       pinButton(page.session, key, options.onPin),
       button('Duplicate…', () => options.onCopy(fromBase64(this.#current?.value))),
       isLive && button('Delete…', () => this.#delete(), { class: 'danger' }),
@@ -93,46 +88,25 @@ export class KeyDetail {
       this.#ownership,
       this.#facts,
     )
-    const title = h('h2', { class: 'key-name' }, nameOfKey(key))
-    this.element = h('article', {}, title, this.#stale, this.#region)
-    const load = async (): Promise<HTMLElement[]> => {
-      await this.#read()
-      if (isLive) {
-        const refresh = (): Promise<void> => this.#refresh()
-        const timing = { intervalMs: LIVE_INTERVAL_MS, retryMs: LIVE_RETRY_MS }
-        void followKey({ ...timing, calls: page.calls, signal, key, refresh })
-      }
-      return [this.#body]
-    }
-    void fill({ page, signal, region: this.#region, load })
+    const title = h('h2', { class: 'key-name' }, shownName(key))
+    const region = h('div')
+    this.element = h('article', {}, title, region)
+    const intervalMs = isLive ? INTERVAL_MS : Number.POSITIVE_INFINITY
+    live({ page, signal, region, intervalMs, load: () => this.#load() })
   }
 
-  #read(): Promise<void> {
+  async #load(): Promise<HTMLElement[]> {
     const { reader, key, signal } = this.#options
-    const reading = this.#reading.then(async () => {
+    // A value may have megabytes, so it is read only if it has changed.
+    if (!this.#isLoaded || (await reader.modRevisionOf(key)) !== this.#current?.mod_revision) {
       const current = await reader.get(key)
       if (!signal.aborted) this.#show(current)
-    })
-    this.#reading = reading.catch(() => undefined)
-    return reading
-  }
-
-  async #refresh(): Promise<void> {
-    try {
-      await this.#read()
-      this.#stale.hidden = true
-    } catch (error) {
-      const text = `Live updates are paused, so this value may be stale: ${messageOf(error)}`
-      if (this.#stale.textContent !== text) this.#stale.textContent = text
-      this.#stale.hidden = false
-      throw error
     }
+    return [this.#body]
   }
 
   #show(current: KeyValue | undefined): void {
     const isFirst = !this.#isLoaded
-    if (!isFirst && current?.mod_revision === this.#current?.mod_revision) return
-    if (!isFirst) this.#options.onValueChanged()
     const isNewValue = current?.value !== this.#current?.value
     const hasExisted = this.#current !== undefined
     this.#isLoaded = true
@@ -206,13 +180,8 @@ export class KeyDetail {
   }
 
   #missing(): HTMLElement {
-    const { revision, onTreeChanged } = this.#options
-    if (revision !== undefined) return emptyBox('This key did not exist at that revision.')
-    const onRestored = (): void => {
-      void this.#read()
-      onTreeChanged()
-    }
-    return missingKey({ ...this.#options, onRestored })
+    if (this.#options.revision === undefined) return missingKey(this.#options)
+    return emptyBox('This key did not exist at that revision.')
   }
 
   #editCurrent(): void {
@@ -223,13 +192,15 @@ export class KeyDetail {
   }
 
   #edit(draft: Draft): void {
-    const { page, key, signal, onTreeChanged } = this.#options
+    const { page, key, signal } = this.#options
     this.#select(undefined)
     const end = new AbortController()
     const onDone = (): void => {
-      if (this.#current === undefined) onTreeChanged()
+      const { activeElement } = document
+      const hadFocus = activeElement === document.body || this.#content.contains(activeElement)
       this.#showTab('value')
-      if (!signal.aborted) void this.#read()
+      if (hadFocus) this.#editButton.focus()
+      page.refresher.refresh()
     }
     const editor = new KeyEditor({
       page,
@@ -249,50 +220,46 @@ export class KeyDetail {
     if (current === undefined) return
     if (kubernetesOwns(older) === undefined) {
       if (await this.#mayReplaceDraft()) this.#edit(newDraft(current, older))
-    } else if (await restoreWhole({ page, key, current, value: older })) {
-      await this.#read()
-      this.#showTab('value')
-    }
+    } else if (await restoreWhole({ page, key, current, value: older })) this.#showTab('value')
   }
 
   async #mayReplaceDraft(): Promise<boolean> {
     const { page, key } = this.#options
-    const draft = page.session.drafts.get(key)
-    if (draft === undefined) return true
-    if (draft.text === newDraft(draft.base, fromBase64(draft.base.value)).text) return true
+    if (!page.session.drafts.has(key)) return true
     return showFormDialog({
       title: 'Discard your draft?',
-      text: [h('p', {}, 'The older version replaces your unsaved edit of this key.')],
+      text: ['The older version replaces your unsaved edit of this key.'],
       action: 'Discard',
       isDangerous: true,
     })
   }
 
   async #delete(): Promise<void> {
-    const { page, key, onTreeChanged } = this.#options
+    const { page, key } = this.#options
     if (this.#current === undefined) return
-    const { mod_revision, lease } = this.#current
+    const { mod_revision, create_revision, lease } = this.#current
     const until = lease === undefined ? '' : ', or until its lease expires'
     const writer = new KeyWriter(page.calls)
     let wasChanged = false
-    const isDone = await showFormDialog({
+    await act(page, {
       title: 'Delete this key?',
       text: [
-        h('p', { class: 'key-name' }, nameOfKey(key)),
-        h('p', {}, `You can restore it until the next compaction${until}.`),
+        h('p', { class: 'key-name' }, shownName(key)),
+        `You can restore it until the next compaction${until}.`,
       ],
       action: 'Delete',
       isDangerous: true,
       submit: async () => {
-        wasChanged = !(await writer.delete(key, mod_revision))
+        // A key that is written every second could never be deleted with the first condition.
+        const isGone = await (wasChanged
+          ? writer.deleteAnyVersion(key, create_revision)
+          : writer.delete(key, mod_revision))
+        if (isGone) return 'The key was deleted.'
+        if (wasChanged) throw new Error(CREATED_AGAIN)
+        wasChanged = true
+        throw new Error(CHANGED)
       },
     })
-    if (!isDone) return
-    page.notify(
-      wasChanged ? 'The key was not deleted, because it has just changed.' : 'The key was deleted.',
-    )
-    if (!wasChanged) onTreeChanged()
-    await this.#read()
   }
 }
 

@@ -4,6 +4,7 @@ import {
   fromBytes,
   toBase64,
 } from '../../../src/base/bytes/byte-string.js'
+import { failureText } from '../../../src/base/failure-text.js'
 import { countText } from '../../../src/base/format/count-text.js'
 import { valueOfEdited } from '../../data/values/edited-text.js'
 import { prettyJson } from '../../data/values/value-formats.js'
@@ -12,8 +13,17 @@ import type { EditorLanguage, SyntaxProblem } from '../../editor/syntax-problem.
 import { KeyWriter } from '../../member/key-writer.js'
 import { isLeaseNotFound } from '../../member/lease-liveness.js'
 import type { KeyValue } from '../../member/messages.js'
-import { button, type Child, h, labelled, present } from '../../page/elements.js'
-import { messageOf, type ViewOptions } from '../../page/view.js'
+import {
+  bar,
+  button,
+  type Child,
+  h,
+  labelled,
+  paragraph,
+  present,
+  warning,
+} from '../../page/elements.js'
+import { explanationOf, type ViewOptions } from '../../page/view.js'
 import { diffBox } from './diff-box.js'
 import { type Draft, newDraft } from './drafts.js'
 import { loadEditor } from './load-editor.js'
@@ -42,10 +52,13 @@ export class KeyEditor {
   /** Aborts when the draft is saved or discarded. */
   readonly #ending = new AbortController()
   #draft: Draft
+  /** The draft as it would be without any edit. */
+  #original: Draft | undefined
   #editor: Editor | undefined
   /** The write that the visible diff describes. Any edit discards it. */
   #reviewed: Write | undefined
-  readonly #slot = h(
+  /** The element that the editor replaces when it has loaded. */
+  #slot: HTMLElement = h(
     'div',
     { 'aria-busy': 'true' },
     h('p', { class: 'state' }, 'Loading the editor…'),
@@ -78,7 +91,7 @@ export class KeyEditor {
     const signal = AbortSignal.any([options.signal, this.#ending.signal])
     this.#writer = new KeyWriter(options.page.calls, signal)
     this.#draft = options.draft
-    options.page.session.drafts.set(options.key, options.draft)
+    this.#update({})
     const parts = [this.#concurrentChange, this.#slot, this.#validation, this.#tools, this.#review]
     this.element = h('section', { class: 'editor' }, ...parts)
     void this.#load()
@@ -90,7 +103,7 @@ export class KeyEditor {
     const what =
       current === undefined ? 'deleted' : `changed at revision ${countText(current.mod_revision)}`
     const text = `This key was ${what} while you were editing it. Your draft is kept.`
-    this.#concurrentChange.replaceChildren(h('p', { class: 'state weak' }, text))
+    this.#concurrentChange.replaceChildren(warning(text))
   }
 
   async #load(): Promise<void> {
@@ -110,8 +123,10 @@ export class KeyEditor {
       return
     }
     signal.addEventListener('abort', () => editor.destroy())
+    this.#editor?.destroy()
     this.#editor = editor
     this.#slot.replaceWith(editor.element)
+    this.#slot = editor.element
     this.#tools.hidden = false
     this.#setLanguage(this.#draft.language)
     editor.focus()
@@ -119,7 +134,13 @@ export class KeyEditor {
 
   #update(change: Partial<Draft>): void {
     this.#draft = { ...this.#draft, ...change }
-    this.#options.page.session.drafts.set(this.#options.key, this.#draft)
+    const { page, key } = this.#options
+    const { form, text, base } = this.#draft
+    if (this.#original?.base !== base) this.#original = newDraft(base, fromBase64(base.value))
+    // A draft without a change would only hide the later versions of the key.
+    if (form === this.#original.form && text === this.#original.text)
+      page.session.drafts.delete(key)
+    else page.session.drafts.set(key, this.#draft)
     this.#show(undefined)
   }
 
@@ -148,7 +169,10 @@ export class KeyEditor {
     const draft = newDraft(this.#draft.base, fromBytes(new Uint8Array(await chosen.arrayBuffer())))
     // Otherwise, choosing the same file again would fire no event.
     this.#file.value = ''
+    const isSameForm = draft.form === this.#draft.form
     this.#update(draft)
+    // A new editor has no undo history, whose text would be saved in the wrong form.
+    if (!isSameForm) return this.#load()
     this.#editor?.setText(draft.text)
     this.#setLanguage(draft.language)
   }
@@ -166,7 +190,7 @@ export class KeyEditor {
     try {
       value = valueOfEdited(form, text)
     } catch (error) {
-      this.#show(undefined, h('p', { class: 'failure' }, messageOf(error)))
+      this.#show(undefined, h('p', { class: 'failure' }, failureText(error)))
       return
     }
     const problem = this.#editor?.problem()
@@ -197,8 +221,8 @@ export class KeyEditor {
     } catch (error) {
       if (!isLeaseNotFound(error)) {
         const again = button('Try again', () => this.#save(write))
-        this.#show(undefined, h('p', { class: 'failure' }, messageOf(error)), again)
-        if (!this.element.isConnected) page.notify(messageOf(error))
+        this.#show(undefined, h('p', { class: 'failure' }, explanationOf(error)), again)
+        if (!this.element.isConnected) page.notify(explanationOf(error))
         return
       }
       const reason =
@@ -206,7 +230,7 @@ export class KeyEditor {
       this.#offer(
         { value: write.value, seenRevision: '0' },
         'Create it without a lease',
-        h('p', {}, reason),
+        paragraph(reason),
       )
     }
   }
@@ -224,16 +248,14 @@ export class KeyEditor {
       this.#offer(
         write,
         'Create it again',
-        h('p', {}, 'Nothing was saved, because the key was deleted.'),
+        paragraph('Nothing was saved, because the key was deleted.'),
       )
       return
     }
     this.#offer(
       { value, seenRevision: current.mod_revision },
       'Overwrite',
-      h(
-        'p',
-        {},
+      paragraph(
         'Nothing was saved, because the key has changed. Overwriting it makes these changes:',
       ),
       diffBox(fromBase64(current.value), value),
@@ -243,9 +265,7 @@ export class KeyEditor {
   /** Explains why a save failed, and offers another write. */
   #offer(write: Write, action: string, ...explanation: readonly Child[]): void {
     const discard = button('Discard my draft', () => this.#end())
-    const buttons = h(
-      'div',
-      { class: 'bar' },
+    const buttons = bar(
       discard,
       button(action, () => this.#save(write)),
     )

@@ -5,7 +5,7 @@ import { findDeletion } from '../../member/deleted-key.js'
 import { versionsBefore } from '../../member/key-history.js'
 import type { KeyReader } from '../../member/key-reader.js'
 import type { KeyValue } from '../../member/messages.js'
-import { button, h } from '../../page/elements.js'
+import { bar, button, h } from '../../page/elements.js'
 import { failureBox, isAborted, type ViewOptions } from '../../page/view.js'
 import { diffBox } from './diff-box.js'
 
@@ -114,7 +114,7 @@ export function keyHistoryBox(options: KeyHistoryOptions): KeyHistoryBox {
     { class: 'history', 'aria-label': 'History' },
     h('h3', {}, 'History'),
     outdated,
-    h('div', { class: 'bar' }, 'From', older, 'to', newer, onRestore !== undefined && restore),
+    bar('From', older, 'to', newer, onRestore !== undefined && restore),
     diff,
     end,
   )

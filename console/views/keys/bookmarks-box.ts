@@ -1,6 +1,6 @@
 import type { ByteString } from '../../../src/base/bytes/byte-string.js'
-import { nameOfKey } from '../../../src/base/format/key-name.js'
 import { writeAddress } from '../../data/address.js'
+import { shownName } from '../../data/keys/shown-name.js'
 import { button, h, link } from '../../page/elements.js'
 import type { Session } from '../../page/session.js'
 
@@ -24,7 +24,7 @@ export function bookmarksBox({ bookmarks, isSignedOut }: Session): {
           h(
             'ul',
             { 'aria-label': title },
-            ...keys.map((key) => h('li', {}, link(nameOfKey(key), writeAddress('keys', { key })))),
+            ...keys.map((key) => h('li', {}, link(shownName(key), writeAddress('keys', { key })))),
           ),
         ]
   const refresh = (): void => {

@@ -1,9 +1,9 @@
-import { fromBase64, toText, truncateUtf8 } from '../../../src/base/bytes/byte-string.js'
+import { fromBase64, toText } from '../../../src/base/bytes/byte-string.js'
 import { countOf, countText } from '../../../src/base/format/count-text.js'
-import { nameOfKey } from '../../../src/base/format/key-name.js'
 import { writeAddress } from '../../data/address.js'
-import { sizeText } from '../../data/format-numbers.js'
-import { readKubernetes } from '../../data/kubernetes/kubernetes-object.js'
+import { sizeText, timeText } from '../../data/format-numbers.js'
+import { valuePreview } from '../../data/keys/key-summary.js'
+import { shownName } from '../../data/keys/shown-name.js'
 import type { WatchEvent } from '../../member/messages.js'
 import { h, link, row, table, withColumnNames } from '../../page/elements.js'
 
@@ -11,7 +11,6 @@ import { h, link, row, table, withColumnNames } from '../../page/elements.js'
 const EVENTS_MAX = 500
 /** Beyond this limit, a new gap extends the last one. */
 const GAPS_MAX = 10
-const PREVIEW_BYTES = 200
 const COLUMNS = ['Time', 'Change', 'Key', 'Revision', 'Value']
 
 /**
@@ -46,7 +45,7 @@ export class EventList {
 
   /** Events up to the revision `replayedUpTo` happened earlier, at a time that is not recorded. */
   add(events: readonly WatchEvent[], replayedUpTo: number): void {
-    const now = new Date().toTimeString().slice(0, 8)
+    const now = timeText()
     for (const event of events.slice(-EVENTS_MAX)) {
       const time = Number(event.kv.mod_revision) <= replayedUpTo ? 'earlier' : now
       this.#pending.unshift(withColumnNames(eventRow(event, time), COLUMNS))
@@ -96,11 +95,7 @@ function eventRow({ type, kv }: WatchEvent, time: string): HTMLElement {
   const key = fromBase64(kv.key)
   const value = fromBase64(kv.value)
   const isDeleted = type === 'DELETE'
-  const start = toText(truncateUtf8(value, PREVIEW_BYTES))
-  const isWhole = start !== undefined && value.length <= PREVIEW_BYTES
-  const object = readKubernetes(value)
-  const title = object === undefined ? undefined : `${object.kind} ${object.name} `
-  const preview = isWhole ? start : (title ?? `${start ?? 'binary'}… `)
+  const preview = valuePreview(value)
   const address = writeAddress('keys', { key, rev: kv.mod_revision })
   const all = link(`show all ${sizeText(value.length)}`, address)
   const isCreated = kv.create_revision === kv.mod_revision
@@ -108,8 +103,14 @@ function eventRow({ type, kv }: WatchEvent, time: string): HTMLElement {
   return row(
     time,
     h('span', { class: isDeleted ? 'mark bad' : 'mark' }, change),
-    link(nameOfKey(key), writeAddress('keys', { key }), { class: 'code' }),
+    link(shownName(key), writeAddress('keys', { key }), { class: 'code' }),
     countText(kv.mod_revision),
-    isDeleted ? '' : [h('span', { class: 'code preview' }, preview), ' ', isWhole ? '' : all],
+    isDeleted
+      ? ''
+      : [
+          h('span', { class: 'code preview' }, preview),
+          ' ',
+          preview === toText(value) || value === '' ? '' : all,
+        ],
   )
 }

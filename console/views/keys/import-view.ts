@@ -1,14 +1,16 @@
-import { type ByteString, toText, truncateUtf8 } from '../../../src/base/bytes/byte-string.js'
+import { type ByteString, keyAfter } from '../../../src/base/bytes/byte-string.js'
 import { countOf, countText } from '../../../src/base/format/count-text.js'
-import { keyListText, keyOfName, nameOfKey } from '../../../src/base/format/key-name.js'
+import { keyListText, keyOfName } from '../../../src/base/format/key-name.js'
 import { decodeTextFile } from '../../../src/key-restore/files/file-text.js'
 import { movedEntries, readImport } from '../../../src/key-restore/files/import-entries.js'
 import { IMPORT_BYTES_MAX, type ImportFile } from '../../../src/key-restore/files/import-file.js'
 import { JSON_ENCODINGS, type JsonEncoding } from '../../../src/key-restore/files/import-json.js'
 import { writeAddress } from '../../data/address.js'
-import { sizeText } from '../../data/format-numbers.js'
-import { readKubernetes } from '../../data/kubernetes/kubernetes-object.js'
-import { type Job, jobsOf } from '../../jobs/job-list.js'
+import { sizeText, timeText } from '../../data/format-numbers.js'
+import { PREVIEW_BYTES, valuePreview } from '../../data/keys/key-summary.js'
+import { shownName } from '../../data/keys/shown-name.js'
+import type { Job } from '../../jobs/job-list.js'
+import { startJob } from '../../jobs/job-panel.js'
 import {
   type ImportPlan,
   planImport,
@@ -16,11 +18,29 @@ import {
   type ShownChange,
 } from '../../member/bulk/key-import.js'
 import { RepeatingCalls } from '../../member/lost-response.js'
-import { button, h, labelled, link, row, table } from '../../page/elements.js'
-import { emptyBox, failureBox, isAborted, type View, type ViewOptions } from '../../page/view.js'
+import {
+  bar,
+  button,
+  h,
+  labelled,
+  PLAIN_INPUT,
+  paragraph,
+  row,
+  table,
+  warning,
+} from '../../page/elements.js'
+import {
+  emptyBox,
+  failureBox,
+  isAborted,
+  signalSequence,
+  type View,
+  type ViewOptions,
+} from '../../page/view.js'
 import { isMeantAsSnapshot, readSnapshotKeys } from '../../snapshot/snapshot-keys.js'
+import { bulkOptions } from './bulk/dialog-parts.js'
 
-const PREVIEW_BYTES = 200
+const FILE_CHANGED = 'The file has changed on disk since you chose it. Choose it again.'
 const STEP_NAMES = { checking: 'Checking the snapshot', reading: 'Reading its keys' } as const
 const ENCODING_NAMES: Readonly<Record<JsonEncoding, string>> = {
   file: 'detect',
@@ -31,10 +51,9 @@ const ENCODING_NAMES: Readonly<Record<JsonEncoding, string>> = {
 /** Imports the keys of a file after a preview of the changes. */
 export function createImportView(options: ViewOptions): View {
   const { page, signal } = options
-  const plain = { autocomplete: 'off', autocapitalize: 'off', spellcheck: 'false' }
   const file = h('input', { type: 'file', required: true })
-  const prefix = h('input', { ...plain, placeholder: 'all keys' })
-  const target = h('input', { ...plain, placeholder: 'unchanged' })
+  const prefix = h('input', { ...PLAIN_INPUT, placeholder: 'all keys' })
+  const target = h('input', { ...PLAIN_INPUT, placeholder: 'unchanged' })
   const encoding = h(
     'select',
     {},
@@ -47,21 +66,23 @@ export function createImportView(options: ViewOptions): View {
     if (state.textContent !== text) state.replaceChildren(text)
   }
   /** Aborts the preview in progress: a large snapshot takes minutes. */
-  let previewing = new AbortController()
+  const nextSignal = signalSequence(signal)
 
   /** Shows an error in place of the result. */
   const showFailure = (error: unknown): void => {
     if (signal.aborted || isAborted(error)) return
     setStatus('')
-    result.replaceChildren(failureBox(error))
+    // Browsers read a file only as it was when it was chosen.
+    const isOutdated =
+      error instanceof DOMException && /^Not(Readable|Found)Error$/.test(error.name)
+    if (isOutdated) file.value = ''
+    result.replaceChildren(failureBox(isOutdated ? FILE_CHANGED : error))
   }
   const showPlan = async (): Promise<void> => {
     result.replaceChildren()
     const [chosen] = file.files ?? []
     if (chosen === undefined) return
-    previewing.abort()
-    previewing = new AbortController()
-    const until = AbortSignal.any([signal, previewing.signal])
+    const until = nextSignal()
     const from = keyOfName(prefix.value)
     const { entries, notes } = await readChosen(chosen, {
       prefix: from,
@@ -76,10 +97,8 @@ export function createImportView(options: ViewOptions): View {
     const calls = new RepeatingCalls(page.calls)
     const plan = await planImport(wanted, { calls, signal: until, onProgress })
     until.throwIfAborted()
-    setStatus(summaryOf(plan, entries.length - wanted.length))
-    result.replaceChildren(
-      ...[...notes, ...sizeNotes(plan)].map((note) => h('p', { class: 'state weak' }, note)),
-    )
+    setStatus(`${summaryOf(plan, entries.length - wanted.length)} Compared at ${timeText()}.`)
+    result.replaceChildren(...[...notes, ...sizeNotes(plan)].map((note) => warning(note)))
     if (plan.changes.length === 0) {
       const isAbsent = wanted.length === 0 && from !== ''
       result.append(
@@ -90,60 +109,50 @@ export function createImportView(options: ViewOptions): View {
     const write = button(
       `Write ${countOf(plan.changes.length, 'key')}`,
       async () => {
-        jobsOf(page).start(importJob(chosen.name, plan, to))
+        startJob(page, importJob(chosen.name, plan, to))
         discardPlan()
       },
       { class: 'primary' },
     )
-    result.append(h('div', { class: 'bar' }, write), ...changesTable(plan))
+    result.append(bar(write), ...changesTable(plan))
   }
-  const submit = (event: Event): void => {
-    event.preventDefault()
-    showPlan().catch(showFailure)
-  }
+  const submit = (): unknown => showPlan().catch(showFailure)
   // The plan is stale once a field changes.
   const discardPlan = (): void => {
-    previewing.abort()
+    nextSignal()
     setStatus('')
     result.replaceChildren()
   }
   const form = h(
     'form',
     { submit, change: discardPlan },
-    h('div', { class: 'bar' }, labelled('File', file), labelled('JSON encoding', encoding)),
-    h(
-      'div',
-      { class: 'bar' },
-      labelled('Only keys with prefix', prefix),
-      labelled('New prefix', target),
-      previewButton,
-    ),
+    bar(labelled('File', file), labelled('JSON encoding', encoding)),
+    bar(labelled('Only keys with prefix', prefix), labelled('New prefix', target), previewButton),
   )
   const about =
-    'Choose a snapshot, a CSV file with the columns key and value, or a JSON file from the console, “etcdctl get -w json” or “consul kv export”. Nothing is written until you confirm the preview. Leases are not imported.'
+    'Choose a snapshot, a CSV file with the columns key and value, a YAML file from “etcdctl export”, or a JSON file from the console, “etcdctl get -w json” or “consul kv export”. Nothing is written until you confirm the preview. Leases are not imported.'
   return {
-    element: h('div', {}, h('h1', {}, 'Import keys'), h('p', {}, about), form, state, result),
+    element: h('div', {}, h('h1', {}, 'Import keys'), paragraph(about), form, state, result),
     show({ prefix: given = '' }) {
       document.title = 'Import – etcd'
-      prefix.value = nameOfKey(given)
+      prefix.value = shownName(given)
     },
   }
 }
 
 function importJob(fileName: string, plan: ImportPlan, prefix: ByteString): Job {
-  const { length } = plan.changes
+  const [{ length }, { hash }] = [plan.changes, location]
   return {
     title: `Import ${fileName}`,
-    writesKeys: true,
-    async run({ calls, signal, progress }) {
-      const onProgress = (done: number): void =>
-        progress(`${countText(done)} of ${countOf(length, 'key')} written…`, done / length)
-      await runImport(plan, { calls, signal, onProgress })
+    async run(job) {
+      const keys = plan.changes.map(({ key }) => key).sort()
+      const range = { key: keys[0] ?? '', end: keyAfter(keys.at(-1) ?? '') }
+      await runImport(plan, bulkOptions(job, length, 'written', [range]))
       return [`${countOf(length, 'key')} written.`, ...sizeNotes(plan)].join(' ')
     },
     nextSteps: (isComplete) => [
-      !isComplete && h('span', { class: 'note' }, 'To finish, import the file again.'),
-      link('Show the keys', writeAddress('keys', { prefix })),
+      !isComplete && ['Import the file again to finish', hash],
+      ['Show the keys', writeAddress('keys', { prefix })],
     ],
   }
 }
@@ -178,7 +187,13 @@ async function readChosen(file: File, options: ReadOptions): Promise<ImportFile>
   if (file.size > IMPORT_BYTES_MAX) {
     throw new Error(`The file is larger than ${sizeText(IMPORT_BYTES_MAX)}. Split it.`)
   }
-  return readImport(decodeTextFile(new Uint8Array(await file.arrayBuffer())), encoding)
+  const text = decodeTextFile(new Uint8Array(await file.arrayBuffer()))
+  const editor = await import('../../editor/editor.js').catch(() => undefined)
+  return readImport(text, encoding, () => {
+    if (editor === undefined)
+      throw new Error('The YAML parser could not be loaded. Reload the page.')
+    return editor.yamlParser
+  })
 }
 
 function summaryOf({ created, changed, same }: ImportPlan, leftOut: number): string {
@@ -194,7 +209,7 @@ function summaryOf({ created, changed, same }: ImportPlan, leftOut: number): str
 function changesTable({ shown, changes }: ImportPlan): HTMLElement[] {
   const rows = shown.map(({ key, before, after }: ShownChange) =>
     row(
-      h('span', { class: 'code' }, nameOfKey(key)),
+      h('span', { class: 'code' }, shownName(key)),
       h('span', { class: 'mark' }, before === undefined ? 'new' : 'changed'),
       before === undefined ? '' : preview(before),
       preview(after),
@@ -208,10 +223,6 @@ function changesTable({ shown, changes }: ImportPlan): HTMLElement[] {
 }
 
 function preview(value: ByteString): HTMLElement {
-  const object = readKubernetes(value)
-  const start = toText(truncateUtf8(value, PREVIEW_BYTES))
-  const size =
-    value.length > PREVIEW_BYTES || start === undefined ? ` (${sizeText(value.length)})` : ''
-  const text = object === undefined ? (start ?? 'binary') : `${object.kind} ${object.name}`
-  return h('span', { class: 'code preview' }, `${text}${size}`)
+  const size = value.length > PREVIEW_BYTES ? ` (${sizeText(value.length)})` : ''
+  return h('span', { class: 'code preview' }, valuePreview(value), size)
 }

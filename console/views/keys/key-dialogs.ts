@@ -1,8 +1,9 @@
 import { type ByteString, fromText } from '../../../src/base/bytes/byte-string.js'
-import { keyOfName, nameOfKey } from '../../../src/base/format/key-name.js'
+import { keyOfName } from '../../../src/base/format/key-name.js'
 import { leaseOfName } from '../../data/hex-ids.js'
+import { shownName } from '../../data/keys/shown-name.js'
 import { KeyWriter } from '../../member/key-writer.js'
-import { showFormDialog } from '../../page/form-dialog.js'
+import { act } from '../../page/act.js'
 import type { ViewOptions } from '../../page/view.js'
 
 /**
@@ -15,10 +16,10 @@ export async function createKey(
   const writer = new KeyWriter(page.calls)
   let created = ''
   const isCopy = from.value !== undefined
-  const isDone = await showFormDialog({
+  const isDone = await act(page, {
     title: isCopy ? 'Duplicate the key' : 'New key',
     fields: [
-      { name: 'key', label: 'Key', value: nameOfKey(from.key) },
+      { name: 'key', label: 'Key', value: shownName(from.key) },
       ...(isCopy
         ? []
         : [{ name: 'value', label: 'Value', type: 'textarea', isOptional: true } as const]),
@@ -39,10 +40,10 @@ export async function createKey(
         created,
         lease === '' ? change : { ...change, lease: leaseOfName(lease) },
       )
-      if (outcome.kind === 'changed') throw new Error('This key already exists.')
+      if (outcome.kind === 'changed')
+        throw new Error('This key already exists. Choose another name.')
+      return 'The key was created.'
     },
   })
-  if (!isDone) return undefined
-  page.notify('The key was created.')
-  return created
+  return isDone ? created : undefined
 }

@@ -1,11 +1,10 @@
+import { fromText } from '../../../src/base/bytes/byte-string.js'
 import { revisionAt } from '../../../src/key-restore/revision-times.js'
-import { writeAddress } from '../../data/address.js'
 import { exactnessText, momentText } from '../../data/keys/past-revision.js'
 import { lastTimeOfDay } from '../../data/keys/time-of-day.js'
-import { KeyReader } from '../../member/key-reader.js'
 import { readRevisionObservations } from '../../member/overview-reader.js'
 import type { ViewOptions } from '../../page/view.js'
-import type { KeyLocation } from './key-search.js'
+import type { KeyLocation, KeySearch } from './key-search.js'
 
 export const SEPARATOR = '/'
 /** `by=none` in the URL: a flat list without folders. */
@@ -44,21 +43,14 @@ export async function revisionOfTime(
   )
 }
 
-/** The address that shows all keys with a prefix, and the key of this name if there is one. */
-export async function addressOfLocation(
-  { page, signal }: ViewOptions,
-  { prefix, separator, rev: typed }: KeyLocation,
-  own: string | undefined,
-): Promise<string> {
-  const by = separator === SEPARATOR ? undefined : separator === '' ? NO_SEPARATOR : separator
-  const rev = typed.replace(/[\s,]/g, '')
-  const reader = new KeyReader({
-    calls: page.calls,
-    signal,
-    revision: rev || undefined,
-    isSerializable: own !== undefined,
-  })
-  // Errors are ignored here, because the tree reports them.
-  const found = prefix === '' ? undefined : await reader.get(prefix).catch(() => undefined)
-  return writeAddress('keys', { prefix, by, rev, own, key: found && prefix })
+/** The URL parameters of a location, and of a search in it. */
+export function parametersOf({ prefix, separator, rev }: KeyLocation, search?: KeySearch) {
+  return {
+    prefix,
+    by: separator === SEPARATOR ? undefined : separator || NO_SEPARATOR,
+    rev: rev.replace(/[\s,]/g, '') || undefined,
+    find: search && fromText(search.text),
+    in: search?.searched === 'names' ? undefined : search?.searched,
+    sort: search?.order === 'name' ? undefined : search?.order,
+  }
 }

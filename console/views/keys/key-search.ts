@@ -1,7 +1,8 @@
-import { type ByteString, fromText } from '../../../src/base/bytes/byte-string.js'
-import { keyOfName, nameOfKey } from '../../../src/base/format/key-name.js'
+import type { ByteString } from '../../../src/base/bytes/byte-string.js'
+import { keyOfName } from '../../../src/base/format/key-name.js'
 import { ORDERS, type Order, SEARCH_SCOPES, type SearchScope } from '../../data/keys/key-match.js'
-import { h, labelled } from '../../page/elements.js'
+import { shownName } from '../../data/keys/shown-name.js'
+import { h, labelled, PLAIN_INPUT } from '../../page/elements.js'
 
 /** Which keys are shown. */
 export interface KeyLocation {
@@ -20,7 +21,6 @@ export interface KeySearch {
 }
 
 const SUGGESTIONS_AFTER_MS = 150
-const PLAIN = { autocomplete: 'off', autocapitalize: 'off', spellcheck: 'false' }
 const SEARCHED_NAMES: Readonly<Record<SearchScope, string>> = {
   names: 'names',
   values: 'names and values',
@@ -44,7 +44,7 @@ const choice = <Name extends string>(
   )
 
 interface LocationFormOptions {
-  readonly onShow: (keyLocation: KeyLocation) => void
+  readonly onShow: () => void
   /** Keys and folders that begin with what is typed. */
   readonly suggest: (typed: ByteString) => Promise<readonly ByteString[]>
 }
@@ -52,20 +52,21 @@ interface LocationFormOptions {
 /** The form that selects a prefix or jumps to a key. */
 export function locationForm({ onShow, suggest }: LocationFormOptions): {
   readonly form: HTMLElement
+  read(): KeyLocation
   fill(keyLocation: KeyLocation): void
 } {
   const suggestions = h('datalist', { id: 'suggestions' })
   const prefix = h('input', {
-    ...PLAIN,
+    ...PLAIN_INPUT,
     id: 'prefix',
     type: 'search',
     placeholder: 'all keys',
     list: 'suggestions',
     'aria-keyshortcuts': '/',
   })
-  const separator = h('input', { ...PLAIN, id: 'separator', size: 3 })
+  const separator = h('input', { ...PLAIN_INPUT, id: 'separator', size: 3 })
   const rev = h('input', {
-    ...PLAIN,
+    ...PLAIN_INPUT,
     id: 'revision',
     size: 8,
     placeholder: 'now',
@@ -79,60 +80,55 @@ export function locationForm({ onShow, suggest }: LocationFormOptions): {
       // Suggestions are optional: the field works without them.
       const keys = await suggest(keyOfName(typed)).catch(() => [])
       if (prefix.value !== typed) return
-      suggestions.replaceChildren(...keys.map((key) => h('option', { value: nameOfKey(key) })))
+      suggestions.replaceChildren(...keys.map((key) => h('option', { value: shownName(key) })))
     }, SUGGESTIONS_AFTER_MS)
   })
-  const submit = (event: Event): void => {
-    event.preventDefault()
-    onShow({
-      prefix: keyOfName(prefix.value),
-      separator: fromText(separator.value),
-      rev: rev.value.trim(),
-    })
-  }
   return {
     form: h(
       'form',
-      { class: 'bar', role: 'search', 'aria-label': 'Keys to show', submit },
+      { class: 'bar', role: 'search', 'aria-label': 'Keys to show', submit: onShow },
       labelled('Key or prefix', prefix),
       suggestions,
       labelled('Separator', separator),
       labelled('At revision', rev),
       h('button', {}, 'Show'),
     ),
+    read: () => ({
+      prefix: keyOfName(prefix.value),
+      separator: keyOfName(separator.value),
+      rev: rev.value.trim(),
+    }),
     fill(keyLocation) {
-      prefix.value = nameOfKey(keyLocation.prefix)
-      separator.value = nameOfKey(keyLocation.separator)
+      prefix.value = shownName(keyLocation.prefix)
+      separator.value = shownName(keyLocation.separator)
       rev.value = keyLocation.rev
     },
   }
 }
 
 /** The form that searches the keys that are shown. */
-export function searchForm(onSearch: (search: KeySearch) => void): {
+export function searchForm(onSearch: () => void): {
   readonly form: HTMLElement
+  read(): KeySearch
   fill(search: KeySearch): void
 } {
-  const text = h('input', { ...PLAIN, id: 'find', type: 'search', placeholder: 'substring' })
+  const text = h('input', { ...PLAIN_INPUT, id: 'find', type: 'search', placeholder: 'substring' })
   const searched = choice('Search in', SEARCH_SCOPES, SEARCHED_NAMES)
   const order = choice('Sort', ORDERS, ORDER_NAMES)
-  const submit = (event: Event): void => {
-    event.preventDefault()
-    onSearch({
-      text: text.value,
-      searched: searched.value as SearchScope,
-      order: order.value as Order,
-    })
-  }
   return {
     form: h(
       'form',
-      { class: 'bar', role: 'search', 'aria-label': 'Search in these keys', submit },
+      { class: 'bar', role: 'search', 'aria-label': 'Search in these keys', submit: onSearch },
       labelled('Find', text),
       searched,
       order,
       h('button', {}, 'Find'),
     ),
+    read: () => ({
+      text: text.value,
+      searched: searched.value as SearchScope,
+      order: order.value as Order,
+    }),
     fill(search) {
       text.value = search.text
       searched.value = search.searched

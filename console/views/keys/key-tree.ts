@@ -1,19 +1,24 @@
 import type { ByteString } from '../../../src/base/bytes/byte-string.js'
 import { countOf, countText } from '../../../src/base/format/count-text.js'
-import { nameOfKey } from '../../../src/base/format/key-name.js'
 import { writeAddress } from '../../data/address.js'
 import type { Entry, Level, LevelPage } from '../../data/keys/key-level.js'
+import { shownName } from '../../data/keys/shown-name.js'
 import type { KeyReader } from '../../member/key-reader.js'
 import { CallFailure } from '../../member/member-client.js'
-import { type Attributes, button, h, link } from '../../page/elements.js'
+import type { Child } from '../../page/elements.js'
+import { type Attributes, button, h, keyed, link, paragraph } from '../../page/elements.js'
+import { liveKeys } from '../../page/live.js'
+import { patch } from '../../page/patch.js'
 import { TreeNavigation } from '../../page/tree-navigation.js'
-import { emptyBox, failureBox, fill, isAborted, type ViewOptions } from '../../page/view.js'
+import { emptyBox, failureBox, type ViewOptions } from '../../page/view.js'
 import { ownPermissionsBox } from '../auth/own-permissions-box.js'
 import { KeySummaries } from './key-summaries.js'
 
 interface KeyTreeOptions extends ViewOptions {
   readonly reader: KeyReader
   readonly level: Level
+  readonly revision: string | undefined
+  readonly isSerializable: boolean
   /** The URL parameters that links preserve. */
   readonly linkParameters: Readonly<Record<string, ByteString | undefined>>
   /** Folders that are open from the beginning, and those that the user opens. */
@@ -30,6 +35,30 @@ const rowAttributes = (depth: number): Attributes => ({
   tabindex: -1,
 })
 
+/** The top of the tree, or a folder that has been opened. */
+interface ShownLevel {
+  readonly level: Level
+  readonly depth: number
+  readonly region: HTMLElement
+  readonly list: HTMLElement
+  /** The first key of the first page; undefined = not chosen yet. */
+  from?: ByteString | undefined
+  pageCount: number
+  /** By key or prefix. A refresh reuses them, so that they keep their focus and their summaries. */
+  rows: Map<ByteString, Row>
+}
+
+interface Row {
+  readonly item: HTMLElement
+  modRevision?: string | undefined
+  readonly folder?: Readonly<{ count: HTMLElement; inside: ShownLevel }>
+}
+
+const shownLevel = (level: Level, depth: number, region: HTMLElement): ShownLevel => {
+  const list = h('ul', depth === 0 ? { role: 'tree', 'aria-label': 'Keys' } : { role: 'group' })
+  return { level, depth, region, list, pageCount: 1, rows: new Map() }
+}
+
 /** Keys as a tree that loads each folder when it is opened, page by page. */
 export class KeyTree {
   readonly element = h('div', { class: 'tree' })
@@ -43,12 +72,21 @@ export class KeyTree {
   constructor(options: KeyTreeOptions) {
     this.#options = options
     this.#summaries = new KeySummaries(options.reader, options.signal)
-    this.#fillLevel(this.element, options.level, 0)
+    const top = shownLevel(options.level, 0, this.element)
+    liveKeys({
+      ...options,
+      region: this.element,
+      prefix: options.level.prefix,
+      // Only the open folders are read, a page of each.
+      scanMsMax: Number.POSITIVE_INFINITY,
+      scan: () => this.#read(top).then(() => [...this.element.childNodes]),
+      explain: (error) => this.#explain(error),
+    })
   }
 
   /** Whether the key has a row. */
   has(key: ByteString): boolean {
-    return this.#links.has(key)
+    return this.#links.get(key)?.isConnected === true
   }
 
   /** Highlights the key whose details are shown, and scrolls to it. */
@@ -73,60 +111,78 @@ export class KeyTree {
     pane.scrollTop += row.top - visible.top - visible.height / 3
   }
 
-  /** Reads the summary of a key again. */
-  refresh(key: ByteString): void {
-    const item = this.#links.get(key)?.parentElement
-    if (item) this.#summaries.refresh(item)
-  }
-
-  /** The first page of a level or, if the selected key comes after it, the page of that key. */
-  async #firstPage(level: Level, isFromStart: boolean): Promise<LevelPage & { isLater?: true }> {
+  /** The pages of a level. If the selected key comes after the first page, they start at that key. */
+  async #pages(shown: ShownLevel): Promise<LevelPage> {
     const { reader } = this.#options
-    const first = await reader.page(level)
-    const key = this.#selected
-    if (isFromStart || key === undefined || !key.startsWith(level.prefix)) return first
-    if (first.next === undefined || key < first.next) return first
-    const later = await reader.page(level, key)
-    return later.entries.length === 0 ? first : { ...later, isLater: true }
+    const { level } = shown
+    let page = await reader.page(level, shown.from)
+    const key = this.#selected ?? ''
+    if (
+      shown.from === undefined &&
+      key.startsWith(level.prefix) &&
+      page.next !== undefined &&
+      key >= page.next
+    ) {
+      const later = await reader.page(level, key)
+      if (later.entries.length > 0) [page, shown.from] = [later, key]
+    }
+    shown.from ??= level.prefix
+    for (let count = 1; count < shown.pageCount && page.next !== undefined; count++) {
+      const { entries, next } = await reader.page(level, page.next)
+      page = { entries: [...page.entries, ...entries], next }
+    }
+    return page
   }
 
-  #fillLevel(region: HTMLElement, level: Level, depth: number, isFromStart = false): void {
-    const load = async (): Promise<HTMLElement[]> => {
-      const page = await this.#firstPage(level, isFromStart).catch((error: unknown) => {
-        const isExplained = error instanceof CallFailure && /^(?:denied|late)$/.test(error.kind)
-        if (depth > 0 || !isExplained) throw error
-        return error
-      })
-      if (page instanceof CallFailure) {
-        if (page.kind === 'denied') return [await ownPermissionsBox(this.#options.page.calls)]
-        return [
-          failureBox(page, () => this.#fillLevel(region, level, depth)),
-          this.#localKeysLink(),
-        ]
+  /** Reads and shows a level, and the open folders in it. */
+  async #read(shown: ShownLevel): Promise<void> {
+    const { openFolders } = this.#options
+    const { level, depth, region, list, rows: before } = shown
+    const { entries, next } = await this.#pages(shown)
+    const [first] = entries
+    const isLone = entries.length === 1 && first?.kind === 'folder' && !before.has(first.prefix)
+    if (isLone && depth < AUTO_EXPAND_DEPTH_MAX) openFolders.add(first.prefix)
+    shown.rows = new Map(entries.map((entry) => this.#rowOf(entry, shown)))
+    const isLater = shown.from !== level.prefix
+    const pager = (text: string, change: Partial<ShownLevel>): HTMLElement => {
+      const turn = async (): Promise<void> => {
+        const at = change.from === undefined ? list.childElementCount - 1 : 0
+        await this.#read(Object.assign(shown, change))
+        list.children[at]?.querySelector<HTMLElement>('[data-row]')?.focus()
       }
-      if (page.entries.length === 0) {
-        const isAll = level.prefix === ''
-        return [
-          emptyBox(h('p', {}, isAll ? 'There are no keys yet.' : 'No keys have this prefix.')),
-        ]
-      }
-      const list = h('ul', depth === 0 ? { role: 'tree', 'aria-label': 'Keys' } : { role: 'group' })
-      const [first] = page.entries
-      if (page.entries.length === 1 && first?.kind === 'folder' && depth < AUTO_EXPAND_DEPTH_MAX) {
-        this.#options.openFolders.add(first.prefix)
-      }
-      if (page.isLater) {
-        const restart = (): void => this.#fillLevel(region, level, depth, true)
-        const earlier = button('Show from the first key', restart, rowAttributes(depth))
-        list.append(h('li', { class: 'more', role: 'none' }, earlier))
-      }
-      this.#append(list, { level, depth, ...page })
-      return [list]
+      return keyed(
+        text,
+        h('li', { class: 'more', role: 'none' }, button(text, turn, rowAttributes(depth))),
+      )
     }
-    void fill({ ...this.#options, region, load }).then(() => {
-      this.#navigation.ensureStop()
-      this.#scrollToSelected()
-    })
+    patch(list, [
+      isLater && pager('Show from the first key', { from: level.prefix, pageCount: 1 }),
+      ...[...shown.rows.values()].map(({ item }) => item),
+      next !== undefined && pager('Show more', { pageCount: shown.pageCount + 1 }),
+    ])
+    const none = level.prefix === '' ? 'There are no keys yet.' : 'No keys have this prefix.'
+    patch(region, [list.hasChildNodes() ? list : emptyBox(paragraph(none))])
+    this.#navigation.ensureStop()
+    const folders = [...shown.rows.values()].flatMap(({ folder }) => folder ?? [])
+    const open = folders.filter(({ inside }) => openFolders.has(inside.level.prefix))
+    await Promise.all([this.#showCounts(folders), ...open.map(({ inside }) => this.#read(inside))])
+    this.#scrollToSelected()
+  }
+
+  #rowOf(entry: Entry, { rows, depth }: ShownLevel): [ByteString, Row] {
+    if (entry.kind === 'folder')
+      return [entry.prefix, rows.get(entry.prefix) ?? this.#folderRow(entry, depth)]
+    const { key, modRevision } = entry
+    const row = rows.get(key) ?? { item: keyed(key, this.#keyRow(entry, depth)), modRevision }
+    if (row.modRevision !== modRevision) this.#summaries.refresh(row.item)
+    row.modRevision = modRevision
+    return [key, row]
+  }
+
+  async #explain(error: unknown): Promise<Child[] | undefined> {
+    if (!(error instanceof CallFailure)) return undefined
+    if (error.kind === 'denied') return [await ownPermissionsBox(this.#options.page.calls)]
+    return error.kind === 'late' ? [failureBox(error), this.#localKeysLink()] : undefined
   }
 
   #localKeysLink(): HTMLElement {
@@ -140,50 +196,13 @@ export class KeyTree {
     return link('Read from this member only', address, { class: 'button' })
   }
 
-  #append(
-    list: HTMLElement,
-    page: Readonly<{
-      level: Level
-      depth: number
-      entries: readonly Entry[]
-      next: ByteString | undefined
-    }>,
-  ): void {
-    const { level, depth, entries, next } = page
-    const counts = new Map<ByteString, HTMLElement>()
-    for (const entry of entries) {
-      list.append(
-        entry.kind === 'key' ? this.#keyRow(entry, depth) : this.#folderRow(entry, depth, counts),
-      )
-    }
-    void this.#showCounts(counts)
-    if (next === undefined) return
-    const more = h('li', { class: 'more', role: 'none' })
-    const load = (): void => {
-      more.replaceChildren('Loading…')
-      this.#options.reader.page(level, next).then(
-        (rest) => {
-          more.remove()
-          const before = list.lastElementChild
-          this.#append(list, { level, depth, ...rest })
-          before?.nextElementSibling?.querySelector<HTMLElement>('[data-row]')?.focus()
-        },
-        (error: unknown) => {
-          if (!isAborted(error)) more.replaceChildren(failureBox(error, load))
-        },
-      )
-    }
-    more.append(button('Show more', load, rowAttributes(depth)))
-    list.append(more)
-  }
-
   #keyRow({ key, name }: Entry & { kind: 'key' }, depth: number): HTMLElement {
     const { level, linkParameters: kept } = this.#options
-    const text = name === '' ? '(the prefix itself)' : nameOfKey(name)
+    const text = name === '' ? '(the prefix itself)' : shownName(name)
     const href = writeAddress('keys', { ...kept, prefix: level.prefix, key })
     const isSelected = key === this.#selected
     const anchor = link(text, href, {
-      title: nameOfKey(key),
+      title: shownName(key),
       'aria-selected': String(isSelected),
       ...rowAttributes(depth),
     })
@@ -192,26 +211,24 @@ export class KeyTree {
     return this.#summaries.item(key, anchor)
   }
 
-  #folderRow(
-    { prefix, name }: Entry & { kind: 'folder' },
-    depth: number,
-    counts: Map<ByteString, HTMLElement>,
-  ): HTMLElement {
+  #folderRow({ prefix, name }: Entry & { kind: 'folder' }, depth: number): Row {
     const { level, linkParameters: kept, openFolders } = this.#options
-    const inside = h('div', { hidden: true })
-    const toggle = button(nameOfKey(name), () => setOpen(inside.hidden === true), {
-      'aria-expanded': 'false',
+    const region = h('div', { hidden: !openFolders.has(prefix) })
+    const inside = shownLevel({ ...level, prefix }, depth + 1, region)
+    const toggle = button(shownName(name), () => setOpen(region.hidden === true), {
+      'aria-expanded': String(openFolders.has(prefix)),
       ...rowAttributes(depth),
     })
     const setOpen = (isOpen: boolean): void => {
       toggle.setAttribute('aria-expanded', String(isOpen))
-      inside.hidden = !isOpen
+      region.hidden = !isOpen
       if (isOpen) openFolders.add(prefix)
       else openFolders.delete(prefix)
       this.#navigation.ensureStop()
-      if (isOpen && inside.childElementCount === 0) {
-        this.#fillLevel(inside, { ...level, prefix }, depth + 1)
-      }
+      if (!isOpen) return
+      this.#read(inside).catch((error: unknown) =>
+        patch(region, [failureBox(error, () => setOpen(true))]),
+      )
     }
     toggle.addEventListener('keydown', (event) => {
       if (event.key !== 'Enter' || !event.shiftKey) return
@@ -220,26 +237,24 @@ export class KeyTree {
     })
     const only = link('', writeAddress('keys', { ...kept, prefix }), {
       class: 'count',
-      title: `Show only the keys with the prefix ${nameOfKey(prefix)}`,
+      title: `Show only the keys with the prefix ${shownName(prefix)}`,
       // For mouse users only: Shift+Enter does the same, and the folder's row announces the count.
       tabindex: -1,
       'aria-hidden': 'true',
     })
-    counts.set(prefix, only)
-    if (openFolders.has(prefix)) setOpen(true)
-    return h('li', { role: 'none' }, h('div', { class: 'folder' }, toggle, only), inside)
+    const item = h('li', { role: 'none' }, h('div', { class: 'folder' }, toggle, only), region)
+    return { item: keyed(prefix, item), folder: { count: only, inside } }
   }
 
   /** Counts load after the names. The tree works without them. */
-  async #showCounts(counts: ReadonlyMap<ByteString, HTMLElement>): Promise<void> {
-    try {
-      for (const [prefix, count] of await this.#options.reader.counts([...counts.keys()])) {
-        const only = counts.get(prefix)
-        only?.replaceChildren(countText(count))
-        only?.previousElementSibling?.setAttribute('aria-description', countOf(count, 'key'))
-      }
-    } catch {
-      for (const element of counts.values()) element.replaceChildren('only')
+  async #showCounts(folders: readonly NonNullable<Row['folder']>[]): Promise<void> {
+    const prefixes = folders.map(({ inside }) => inside.level.prefix)
+    const counts = await this.#options.reader.counts(prefixes).catch(() => undefined)
+    for (const { count: only, inside } of folders) {
+      const count = counts?.get(inside.level.prefix)
+      patch(only, [count === undefined ? 'only' : countText(count)])
+      if (count !== undefined)
+        only.previousElementSibling?.setAttribute('aria-description', countOf(count, 'key'))
     }
   }
 }

@@ -1,25 +1,25 @@
-import { type ByteString, fromText, toText } from '../../../src/base/bytes/byte-string.js'
-import { nameOfKey } from '../../../src/base/format/key-name.js'
+import { type ByteString, toText } from '../../../src/base/bytes/byte-string.js'
 import { writeAddress } from '../../data/address.js'
 import { ORDERS, SEARCH_SCOPES } from '../../data/keys/key-match.js'
 import type { KeyScope } from '../../data/keys/key-scope.js'
-import { jobsOf } from '../../jobs/job-list.js'
+import { shownName } from '../../data/keys/shown-name.js'
 import { KeyReader } from '../../member/key-reader.js'
-import { button, h, link } from '../../page/elements.js'
+import { bar, button, h, link, warning } from '../../page/elements.js'
 import type { Parameters, View, ViewOptions } from '../../page/view.js'
+import { signalSequence } from '../../page/view.js'
 import { KeyDetail } from '../key-detail/key-detail.js'
 import { bookmarksBox } from './bookmarks-box.js'
 import { restoreKeys } from './bulk/restore-keys.js'
 import { createKey } from './key-dialogs.js'
 import {
-  addressOfLocation,
   NO_SEPARATOR,
+  parametersOf,
   revisionOfTime,
   SEPARATOR,
   type TimedRevision,
 } from './key-location.js'
 import { KeyResults } from './key-results.js'
-import { type KeyLocation, type KeySearch, locationForm, searchForm } from './key-search.js'
+import { type KeySearch, locationForm, searchForm } from './key-search.js'
 import { KeyTree } from './key-tree.js'
 import { prefixActions, type ShownList } from './prefix-actions.js'
 
@@ -40,13 +40,13 @@ export function createKeysView(options: ViewOptions): View {
   const { page, signal } = options
   let shown: Parameters = {}
   let tree: KeyTree | KeyResults | undefined
-  let searching = new AbortController()
-  signal.addEventListener('abort', () => searching.abort())
+  const [nextListSignal, nextKeySignal] = [signalSequence(signal), signalSequence(signal)]
   /** Aborts at each navigation within the view. */
-  let openKey = new AbortController()
+  let keySignal = signal
   /** The parameters for which the tree was built. */
   let treeOf = ''
-  let isReloading = false
+  /** The content of both forms when the list was shown. */
+  let shownFields = ''
   let openFolders = new Set<ByteString>()
   /** The revision to which the last typed time resolved. */
   let timed: TimedRevision | undefined
@@ -54,13 +54,8 @@ export function createKeysView(options: ViewOptions): View {
   const left = h('div')
   const detail = h('div', { class: 'detail' })
 
-  const reader = (): KeyReader =>
-    new KeyReader({
-      calls: page.calls,
-      signal,
-      revision: shown.rev,
-      isSerializable: shown.own !== undefined,
-    })
+  const reader = (revision: string | undefined): KeyReader =>
+    new KeyReader({ calls: page.calls, signal, revision, isSerializable: shown.own !== undefined })
   const separator = (): ByteString => {
     const { by = SEPARATOR } = shown
     return by === NO_SEPARATOR ? '' : by
@@ -69,27 +64,18 @@ export function createKeysView(options: ViewOptions): View {
     const { prefix = '', by, rev, key, own } = shown
     const level = { prefix, separator: separator() }
     const search = searchIn(shown)
-    searching.abort()
-    searching = new AbortController()
+    const list = {
+      page,
+      signal: nextListSignal(),
+      revision: rev,
+      isSerializable: own !== undefined,
+    }
+    const addressOf = (found: ByteString): string => writeAddress('keys', { ...shown, key: found })
+    const linkParameters = { by, rev, own }
     tree =
       search === undefined
-        ? new KeyTree({
-            page,
-            signal: searching.signal,
-            reader: reader(),
-            level,
-            linkParameters: { by, rev, own },
-            openFolders,
-          })
-        : new KeyResults({
-            page,
-            signal: searching.signal,
-            search,
-            prefix,
-            revision: rev,
-            isSerializable: own !== undefined,
-            addressOf: (found) => writeAddress('keys', { ...shown, key: found }),
-          })
+        ? new KeyTree({ ...list, reader: reader(rev), level, linkParameters, openFolders })
+        : new KeyResults({ ...list, search, prefix, addressOf })
     tree.select(key)
     left.replaceChildren(...staleNotice(), ...crumbs(), tree.element)
   }
@@ -101,7 +87,7 @@ export function createKeysView(options: ViewOptions): View {
     if (shown.own === undefined) return []
     const address = writeAddress('keys', { ...shown, own: undefined })
     const text = 'These keys are read from this member only, and may be stale. '
-    return [h('p', { class: 'state weak' }, text, link('Read from the cluster', address))]
+    return [warning(text, link('Read from the cluster', address))]
   }
   /** Breadcrumbs, shown when a prefix is selected. */
   const crumbs = (): HTMLElement[] => {
@@ -110,7 +96,7 @@ export function createKeysView(options: ViewOptions): View {
     const folders = foldersAbove(prefix, separator())
     const links = folders.map((folder, at) =>
       link(
-        nameOfKey(folder.slice(folders[at - 1]?.length ?? 0)),
+        shownName(folder.slice(folders[at - 1]?.length ?? 0)),
         writeAddress('keys', { prefix: folder, by, rev, own }),
       ),
     )
@@ -128,8 +114,7 @@ export function createKeysView(options: ViewOptions): View {
   }
   const showKey = (): void => {
     const { key, rev } = shown
-    openKey.abort()
-    openKey = new AbortController()
+    keySignal = nextKeySignal()
     element.classList.toggle('has-key', key !== undefined)
     tree?.select(key)
     if (key === undefined) {
@@ -138,19 +123,17 @@ export function createKeysView(options: ViewOptions): View {
     }
     page.session.bookmarks.visit(key)
     bookmarks.refresh()
-    const onCopy = (value: ByteString): void => void create({ key, value })
+    const onCopy = (value: ByteString): Promise<void> => create({ key, value })
     detail.replaceChildren(
       link('← Back to the keys', writeAddress('keys', { ...shown, key: undefined }), {
         class: 'back',
       }),
       new KeyDetail({
         page,
-        signal: AbortSignal.any([signal, openKey.signal]),
-        reader: reader(),
+        signal: keySignal,
+        reader: reader(shown.rev),
         key,
         revision: rev,
-        onTreeChanged: showTree,
-        onValueChanged: () => tree?.refresh(key),
         onPin: bookmarks.refresh,
         onRestore: () => restore({ key }),
         onCopy,
@@ -160,8 +143,6 @@ export function createKeysView(options: ViewOptions): View {
   const create = async (from: Parameters & { readonly key: ByteString }): Promise<void> => {
     const key = await createKey(options, from)
     if (key === undefined || signal.aborted) return
-    reveal(key)
-    showTree()
     page.go(writeAddress('keys', { ...shown, rev: undefined, key }))
   }
   const exactness = (): string | undefined =>
@@ -172,40 +153,45 @@ export function createKeysView(options: ViewOptions): View {
       scope: { prefix: shown.prefix ?? '', search: search?.text ? search : undefined },
       revision: shown.rev,
       isSerializable: shown.own !== undefined,
-      signal: AbortSignal.any([signal, openKey.signal]),
+      signal: keySignal,
     }
   }
   const restore = async (scope: KeyScope): Promise<void> => {
-    const past = { scope, revision: shown.rev ?? '', exactness: exactness(), isUndo: false }
-    if (await restoreKeys({ page, signal: shownList().signal }, past)) {
+    const past = { scope, revision: shown.rev ?? '', exactness: exactness() }
+    if (await restoreKeys({ page, signal: keySignal }, past)) {
       page.go(writeAddress('keys', { ...shown, rev: undefined }))
     }
   }
-  /** Reads the list again, even if the address names the list that is shown. */
-  const reloadAt = (address: string): void => {
-    isReloading = true
-    page.go(address)
-  }
-  const goTo = async (wanted: KeyLocation): Promise<void> => {
-    timed = await revisionOfTime(options, wanted.rev)
-    const rev = timed?.revision ?? wanted.rev
-    const address = await addressOfLocation(options, { ...wanted, rev }, shown.own)
-    if (!signal.aborted) reloadAt(address)
+  const typedFields = (): string => JSON.stringify([locationBar.read(), search.read()])
+  /** Shows what the forms say. With `opensKey`, a key that has the typed name is opened too. */
+  const showTyped = async (wanted: KeySearch | undefined, opensKey = false): Promise<void> => {
+    const typed = locationBar.read()
+    timed = await revisionOfTime(options, typed.rev)
+    const parameters = parametersOf({ ...typed, rev: timed?.revision ?? typed.rev }, wanted)
+    const { prefix, rev } = parameters
+    const lookup = opensKey && prefix !== '' ? reader(rev).modRevisionOf(prefix) : undefined
+    // Errors are ignored here, because the list reports them.
+    const found = await lookup?.catch(() => undefined)
+    if (signal.aborted) return
+    const before = tree
+    page.go(writeAddress('keys', { ...parameters, own: shown.own, key: found && prefix }))
+    if (tree === before) showTree()
   }
   const locationBar = locationForm({
-    onShow: (wanted) => void goTo(wanted),
+    onShow: () => void showTyped(undefined, true),
     suggest: async (typed) => {
-      const { entries } = await reader().page({ prefix: typed, separator: separator() })
+      const { entries } = await reader(shown.rev).page({ prefix: typed, separator: separator() })
       return entries
         .slice(0, SUGGESTIONS)
         .map((entry) => (entry.kind === 'key' ? entry.key : entry.prefix))
     },
   })
-  const search = searchForm(({ text, searched, order }) => {
-    const { prefix, by, rev, own } = shown
-    const sort = order === 'name' ? undefined : order
-    const within = searched === 'names' ? undefined : searched
-    reloadAt(writeAddress('keys', { prefix, by, rev, own, find: fromText(text), in: within, sort }))
+  const search = searchForm(() => void showTyped(search.read()))
+  const forms = h('div', {}, locationBar.form, search.form)
+  // The actions apply to the list, so it must match the forms before the user can reach an action.
+  forms.addEventListener('focusout', ({ relatedTarget }) => {
+    const isInside = forms.contains((relatedTarget as Node | null) ?? document.activeElement)
+    if (!isInside && typedFields() !== shownFields) void showTyped(search.read())
   })
   const bookmarks = bookmarksBox(page.session)
   const newKey = button('New key…', () => create({ key: shown.prefix ?? '' }), {
@@ -213,14 +199,12 @@ export function createKeysView(options: ViewOptions): View {
     'aria-keyshortcuts': 'n',
   })
   const actions = prefixActions({ ...options, shown: shownList, onRestore: restore })
-  jobsOf(page).onKeysWritten(showTree, signal)
   const element = h(
     'div',
     { class: 'keys' },
     h('h1', { class: 'unseen' }, 'Keys'),
-    locationBar.form,
-    search.form,
-    h('div', { class: 'bar' }, newKey, ...actions.buttons),
+    forms,
+    bar(newKey, ...actions.buttons),
     timeNote,
     h(
       'div',
@@ -232,16 +216,20 @@ export function createKeysView(options: ViewOptions): View {
   return {
     element,
     show(parameters) {
-      // Navigating to the same parameters again means refresh.
-      const isAgain = isReloading || JSON.stringify(parameters) === JSON.stringify(shown)
-      isReloading = false
+      // The API takes revision 0 for "now", which would show the current keys as past ones.
+      if (/^0+$/.test(parameters.rev ?? '')) {
+        page.go(writeAddress('keys', { ...parameters, rev: undefined }), false)
+        page.notify('There is no revision 0: the first one is 1. These are the current keys.')
+        return
+      }
       shown = parameters
       const { prefix = '', rev = '', key, own } = shown
       const wantedSearch = searchIn(parameters)
       locationBar.fill({ prefix, separator: separator(), rev })
       search.fill(wantedSearch ?? { text: '', searched: 'names', order: 'name' })
+      shownFields = typedFields()
       const note = exactness()
-      timeNote.replaceChildren(note === undefined ? '' : h('p', { class: 'state weak' }, note))
+      timeNote.replaceChildren(note === undefined ? '' : warning(note))
       newKey.disabled = rev !== ''
       const wanted = JSON.stringify([prefix, separator(), rev, own, wantedSearch])
       const isNew = wanted !== treeOf
@@ -252,7 +240,7 @@ export function createKeysView(options: ViewOptions): View {
       treeOf = wanted
       const isRevealed = wantedSearch === undefined && key !== undefined && reveal(key)
       const isUnlisted = key !== undefined && tree instanceof KeyTree && !tree.has(key)
-      if (isNew || isRevealed || isUnlisted || isAgain) showTree()
+      if (isNew || isRevealed || isUnlisted) showTree()
       showKey()
     },
   }

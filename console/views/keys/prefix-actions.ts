@@ -1,7 +1,6 @@
 import { writeAddress } from '../../data/address.js'
 import type { ListScope } from '../../data/keys/key-scope.js'
 import { actionMenu } from '../../page/action-menu.js'
-import { busyButton } from '../../page/busy-button.js'
 import { button, h } from '../../page/elements.js'
 import type { ViewOptions } from '../../page/view.js'
 import { copyKeys } from './bulk/copy-keys.js'
@@ -34,11 +33,11 @@ export function prefixActions(options: PrefixActionsOptions): PrefixActions {
   const { page, shown, onRestore } = options
   const onList = (open: (options: ViewOptions, scope: ListScope) => Promise<void>) => () =>
     open({ page, signal: shown().signal }, shown().scope)
-  const removeAll = busyButton('Delete all…', onList(deleteKeys), { class: 'danger' })
-  const copy = busyButton('Copy or move…', onList(copyKeys))
-  const restoreAll = busyButton('Restore all…', () => onRestore(shown().scope))
+  const removeAll = button('Delete all…', onList(deleteKeys), { class: 'danger' })
+  const copy = button('Copy or move…', onList(copyKeys))
+  const restoreAll = button('Restore all…', () => onRestore(shown().scope))
   const watch = h('a', { class: 'button' }, 'Watch')
-  const saves = (['CSV', 'JSON'] as const).map((form) =>
+  const saves = (['CSV', 'JSON', 'YAML'] as const).map((form) =>
     button(`Export as ${form}`, async () => startExport(page, { ...shown(), form })),
   )
   const load = h('a', { class: 'button' }, 'Import…')

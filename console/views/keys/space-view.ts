@@ -1,27 +1,40 @@
 import type { ByteString } from '../../../src/base/bytes/byte-string.js'
 import { countOf, countText } from '../../../src/base/format/count-text.js'
-import { keyOfName, nameOfKey } from '../../../src/base/format/key-name.js'
+import { keyOfName } from '../../../src/base/format/key-name.js'
 import { writeAddress } from '../../data/address.js'
 import { sizeText } from '../../data/format-numbers.js'
+import { shownName } from '../../data/keys/shown-name.js'
 import { type FolderUsage, SpaceUsage } from '../../data/keys/space-usage.js'
 import type { StatusResponse } from '../../member/messages.js'
 import { readSpace } from '../../member/overview-reader.js'
-import { button, type Child, h, labelled, link, row, table } from '../../page/elements.js'
-import { failureBox, isAborted, type Page, type View, type ViewOptions } from '../../page/view.js'
+import {
+  button,
+  type Child,
+  h,
+  labelled,
+  link,
+  PLAIN_INPUT,
+  row,
+  table,
+} from '../../page/elements.js'
+import { liveKeys } from '../../page/live.js'
+import { patch } from '../../page/patch.js'
+import type { View, ViewOptions } from '../../page/view.js'
+import { signalSequence } from '../../page/view.js'
 
 const ROWS_MAX = 100
 
 /** Space usage by folder. It is counted only on request. */
 export function createSpaceView({ page, signal }: ViewOptions): View {
-  const plain = { autocomplete: 'off', autocapitalize: 'off', spellcheck: 'false' }
-  const field = h('input', { ...plain, id: 'prefix', type: 'search', placeholder: 'all keys' })
-  const submit = (event: Event): void => {
-    event.preventDefault()
-    page.go(countingAddress(keyOfName(field.value)))
-  }
+  const field = h('input', {
+    ...PLAIN_INPUT,
+    id: 'prefix',
+    type: 'search',
+    placeholder: 'all keys',
+  })
+  const submit = (): unknown => page.go(countingAddress(keyOfName(field.value)))
   const region = h('div')
-  let running = new AbortController()
-  signal.addEventListener('abort', () => running.abort())
+  const nextSignal = signalSequence(signal)
   const form = h(
     'form',
     { class: 'bar', submit },
@@ -29,61 +42,57 @@ export function createSpaceView({ page, signal }: ViewOptions): View {
     h('button', { class: 'primary' }, 'Count'),
   )
   const note =
-    'Counts the current keys and their values. Older versions also use space until they are compacted.'
+    'Counts the current keys and their values, with up to 50 bytes of metadata for each key, which the quota also counts. Older versions also use space until they are compacted.'
   return {
     element: h('div', {}, h('h1', {}, 'Space'), h('p', { class: 'note' }, note), form, region),
     show({ prefix = '', on }) {
-      field.value = nameOfKey(prefix)
-      running.abort()
-      running = new AbortController()
-      region.replaceChildren()
-      if (on !== undefined) void count({ page, region, prefix, running })
+      field.value = shownName(prefix)
+      const until = nextSignal()
+      region.replaceChildren(
+        on === undefined ? '' : counting({ page, signal: until }, prefix, nextSignal),
+      )
     },
   }
 }
 
 const countingAddress = (prefix: ByteString): string => writeAddress('space', { prefix, on: '1' })
 
-interface Counting {
-  readonly page: Page
-  readonly region: HTMLElement
-  readonly prefix: ByteString
-  readonly running: AbortController
-}
-
-async function count({ page, region, prefix, running }: Counting): Promise<void> {
+/** Counts until `abort` is called. Only the first count shows its progress. */
+function counting(
+  { page, signal }: ViewOptions,
+  prefix: ByteString,
+  abort: () => void,
+): HTMLElement {
   const { calls } = page
-  const { signal } = running
-  const sum = new SpaceUsage(prefix)
-  const progress = h('span', { role: 'status' }, 'Counting…')
-  const stop = button('Stop', () => {
-    running.abort()
-    finish('Stopped, so the result is incomplete. ')
-  })
-  const result = h('div')
-  const finish = (text: string): void => {
-    progress.textContent = `${text}${totalText(sum)}`
-    stop.remove()
-    result.replaceChildren(...resultOf(sum, prefix))
-  }
-  region.replaceChildren(h('div', { class: 'bar' }, progress, stop), result)
-  try {
-    for await (const parts of readSpace(calls, prefix, signal)) {
-      if (signal.aborted) return
-      sum.add(parts)
-      progress.textContent = `Counting… ${totalText(sum)}`
-      result.replaceChildren(...resultOf(sum, prefix))
+  const region = h('div')
+  let isFirst = true
+  const scan = async (): Promise<Child[]> => {
+    const sum = new SpaceUsage(prefix)
+    const content = (text: string, stopButton?: HTMLElement): Child[] => [
+      h('div', { class: 'bar' }, h('span', { role: 'status' }, text), stopButton),
+      ...resultOf(sum, prefix),
+    ]
+    const stop = (): void => {
+      abort()
+      region.removeAttribute('aria-busy')
+      patch(region, content(`Stopped, so the result is incomplete. ${totalText(sum)}`))
     }
-    if (signal.aborted) return
-    finish('')
-    if (prefix !== '') return
+    const showProgress = (): void => {
+      if (isFirst) patch(region, content(`Counting… ${totalText(sum)}`, button('Stop', stop)))
+    }
+    showProgress()
+    for await (const parts of readSpace(calls, prefix, signal)) {
+      signal.throwIfAborted()
+      sum.add(parts)
+      showProgress()
+    }
+    isFirst = false
+    if (prefix !== '') return content(totalText(sum))
     const { dbSizeInUse = '0' } = await calls.call<StatusResponse>('maintenance/status', {}, signal)
-    progress.append(` The database has ${sizeText(Number(dbSizeInUse))} in use.`)
-  } catch (error) {
-    if (signal.aborted || isAborted(error)) return
-    const again = (): void => void count({ page, region, prefix, running })
-    region.replaceChildren(failureBox(error, again))
+    return content(`${totalText(sum)} The database has ${sizeText(Number(dbSizeInUse))} in use.`)
   }
+  liveKeys({ page, signal, region, prefix, isSerializable: true, scan })
+  return region
 }
 
 const totalText = ({ total }: SpaceUsage): string =>
@@ -110,5 +119,5 @@ function resultOf(sum: SpaceUsage, prefix: ByteString): HTMLElement[] {
 /** A link that drills down into a folder. Keys outside any folder get no link. */
 function nameOfPart(part: ByteString, prefix: ByteString): HTMLElement {
   if (part === prefix) return h('span', {}, '(other keys)')
-  return link(nameOfKey(part), countingAddress(part), { class: 'code' })
+  return link(shownName(part), countingAddress(part), { class: 'code' })
 }

@@ -1,42 +1,31 @@
-import type { ByteString } from '../../../src/base/bytes/byte-string.js'
-import { countText } from '../../../src/base/format/count-text.js'
-import { keyOfName, nameOfKey } from '../../../src/base/format/key-name.js'
-import { MemberMetrics } from '../../../src/diagnosis/member-metrics.js'
+import { keyOfName } from '../../../src/base/format/key-name.js'
 import { writeAddress } from '../../data/address.js'
-import { watchKeys } from '../../member/key-watch.js'
-import { CallFailure } from '../../member/member-client.js'
-import { button, h, labelled, link } from '../../page/elements.js'
-import { failureBox, isAborted, repeat, type View, type ViewOptions } from '../../page/view.js'
-import { EventList } from './event-list.js'
+import { shownName } from '../../data/keys/shown-name.js'
+import type { StatusResponse } from '../../member/messages.js'
+import { h, labelled, link, PLAIN_INPUT } from '../../page/elements.js'
+import { failureBox, type View, type ViewOptions } from '../../page/view.js'
 import { revisionOfTime } from './key-location.js'
-
-const LEADER_CHECK_MS = 5000
+import { sessionWatchOf } from './session-watch.js'
 
 /** Live changes of all keys with a prefix. */
 export function createWatchView({ page, signal }: ViewOptions): View {
-  const state = h('p', { class: 'note', role: 'status' })
+  const watch = sessionWatchOf(page.session)
   const failure = h('div')
-  const list = new EventList()
-  const pause = button('Pause', () => {
-    list.isPaused = !list.isPaused
-    pause.textContent = list.isPaused ? 'Resume' : 'Pause'
+  const prefix = h('input', {
+    ...PLAIN_INPUT,
+    id: 'prefix',
+    type: 'search',
+    placeholder: 'all keys',
   })
-  const clear = button('Clear', () => list.clear())
-  const plain = { autocomplete: 'off', autocapitalize: 'off', spellcheck: 'false' }
-  const prefix = h('input', { ...plain, id: 'prefix', type: 'search', placeholder: 'all keys' })
-  const from = h('input', {
-    ...plain,
-    id: 'from',
-    size: 14,
-    placeholder: 'now, or 14:05',
-  })
-  const submit = (event: Event): void => {
-    event.preventDefault()
+  const from = h('input', { ...PLAIN_INPUT, id: 'from', size: 14, placeholder: 'now, or 14:05' })
+  const submit = (): unknown =>
     startRevision({ page, signal }, from.value).then(
-      (rev) => page.go(writeAddress('watch', { prefix: keyOfName(prefix.value), rev })),
+      (rev) => {
+        watch.stop()
+        page.go(writeAddress('watch', { prefix: keyOfName(prefix.value), rev }))
+      },
       (error: unknown) => failure.replaceChildren(failureBox(error)),
     )
-  }
   const form = h(
     'form',
     { class: 'bar', submit },
@@ -44,21 +33,14 @@ export function createWatchView({ page, signal }: ViewOptions): View {
     labelled('From revision', from),
     h('button', { class: 'primary' }, 'Watch'),
   )
-  const live = h('div', {}, h('div', { class: 'bar' }, pause, clear, state), failure, list.element)
-  let running = new AbortController()
-  signal.addEventListener('abort', () => running.abort())
+  const parts = [form, failure, leaderWarning({ page, signal }), watch.element]
   return {
-    element: h('div', {}, h('h1', {}, 'Watch'), form, leaderWarning({ page, signal }), live),
+    element: h('div', {}, h('h1', {}, 'Watch'), ...parts),
     show({ prefix: given = '', rev = '' }) {
-      prefix.value = nameOfKey(given)
+      prefix.value = shownName(given)
       from.value = rev
-      running.abort()
-      running = new AbortController()
-      list.clear()
       failure.replaceChildren()
-      const watch = { page, list, state, failure, prefix: given, signal: running.signal }
-      // The API takes revision 0 for "now", so a resumed watch must not ask for it again.
-      void follow(watch, /^0*$/.test(rev) ? undefined : rev)
+      watch.follow(given, rev)
     },
   }
 }
@@ -73,77 +55,11 @@ async function startRevision(options: ViewOptions, typed: string): Promise<strin
 function leaderWarning({ page, signal }: ViewOptions): HTMLElement {
   const text = 'This member has no leader, so it receives no changes. '
   const more = link('Open the Cluster view', writeAddress('cluster'))
-  const warning = h('p', { class: 'state failure', role: 'alert' }, text, more)
-  const region = h('div')
-  void repeat(LEADER_CHECK_MS, signal, async () => {
-    // The watch itself reports a member that does not respond.
-    const response = await page.calls.metrics(signal).catch(() => undefined)
-    const hasLeader = new MemberMetrics(response?.text ?? '').value('etcd_server_has_leader')
-    if (hasLeader !== 0) warning.remove()
-    else if (!warning.isConnected) region.append(warning)
-  })
-  return region
-}
-
-interface Watch extends ViewOptions {
-  readonly list: EventList
-  readonly state: HTMLElement
-  readonly failure: HTMLElement
-  readonly prefix: ByteString
-}
-
-/** Runs a watch, and resumes it after the last revision if the connection is lost. */
-function follow(watch: Watch, start: string | undefined): Promise<void> {
-  const { page, list, state, failure, prefix, signal } = watch
-  const { calls } = page
-  let [first, next] = [start, start]
-  /** The member's latest known revision. An event up to it is a replay. */
-  let known = 0
-  const showWatching = (): void => {
-    const text = `Watching since revision ${countText(first ?? 0)}.`
-    const ahead = ` The member was only at revision ${countText(known)} when the watch began, so events before revision ${countText(next ?? 0)} will not be shown.`
-    const wanted = Number(next) > known + 1 ? text + ahead : text
-    if (state.textContent !== wanted) state.textContent = wanted
+  const warning = h('p', { class: 'state failure', role: 'alert', hidden: true }, text, more)
+  const read = async (): Promise<void> => {
+    const { leader } = await page.calls.call<StatusResponse>('maintenance/status', {}, signal)
+    warning.hidden = leader !== undefined
   }
-  const receive = async (): Promise<void> => {
-    for await (const update of watchKeys({ calls, signal, prefix, from: next })) {
-      if (update.kind === 'compacted') {
-        list.addGap(Number(next), Number(update.revision) - 1)
-        if (first === next) first = update.revision
-        next = update.revision
-        void connect()
-        return
-      }
-      next = update.next
-      first ??= next
-      if (update.kind === 'began') known = Number(update.revision)
-      else {
-        list.add(update.events, known)
-        known = Math.max(known, Number(next) - 1)
-      }
-      showWatching()
-    }
-    throw new CallFailure('unreachable', 'The member closed the watch.')
-  }
-  const connect = async (): Promise<void> => {
-    state.textContent = 'Connecting…'
-    failure.replaceChildren()
-    try {
-      await receive()
-    } catch (error) {
-      if (signal.aborted || isAborted(error)) return
-      if (error instanceof CallFailure && error.kind === 'unreachable') {
-        state.textContent =
-          'The connection was lost. The watch resumes when the member responds again.'
-        page.whenReachable(() => void connect(), signal)
-        return
-      }
-      state.textContent = ''
-      // A sign-in creates the view again.
-      await calls
-        .signInAfter(error)
-        .catch(() => failure.replaceChildren(failureBox(error, connect)))
-    }
-  }
-  return connect()
+  page.refresher.add({ signal, read, fail: () => undefined })
+  return warning
 }

@@ -3,8 +3,9 @@ import { countText } from '../../../src/base/format/count-text.js'
 import { editedText, editFormatOf, valueOfEdited } from '../../data/values/edited-text.js'
 import type { V2Keys, V2Node } from '../../member/v2-keys.js'
 import { V2Conflict, V2Writer } from '../../member/v2-writer.js'
+import { act } from '../../page/act.js'
 import { h } from '../../page/elements.js'
-import { type FormField, showFormDialog } from '../../page/form-dialog.js'
+import type { FormField } from '../../page/form-dialog.js'
 import type { Page } from '../../page/view.js'
 
 /** The character that a member substitutes for invalid UTF-8. */
@@ -71,49 +72,32 @@ function versionGuard(shown: V2Node, action: string) {
 /** The dialogs that change keys and directories of the v2 API. */
 export function v2Dialogs({ page, keys, onDone }: V2DialogsOptions) {
   const newWriter = (): V2Writer => new V2Writer(keys, page.calls)
-  const pathField = (path: string): FormField => ({
-    name: 'key',
-    label: 'Key',
-    value: path === '' ? '/' : `/${path}/`,
-  })
   return {
-    async createKey(folder: string): Promise<void> {
+    async create(folder: string, kind: 'key' | 'directory'): Promise<void> {
       const writer = newWriter()
+      const valueField = {
+        name: 'value',
+        label: 'Value',
+        type: 'textarea',
+        isOptional: true,
+      } as const
       let path = ''
-      const isDone = await showFormDialog({
-        title: 'New key',
+      const isDone = await act(page, {
+        title: `New ${kind}`,
         fields: [
-          pathField(folder),
-          { name: 'value', label: 'Value', type: 'textarea', isOptional: true },
+          { name: 'key', label: 'Key', value: folder === '' ? '/' : `/${folder}/` },
+          ...(kind === 'key' ? [valueField] : []),
           TTL,
         ],
         action: 'Create',
-        submit: async ({ key = '', value = '', ttl }) => {
+        submit: async ({ key = '', value, ttl }) => {
           path = partsOf(key).join('/')
-          const text = fromText(value.replaceAll('\r\n', '\n'))
-          await writer.create(path, { value: text, ttl: checkedTtl(ttl) })
+          const content = value !== undefined && { value: fromText(value.replaceAll('\r\n', '\n')) }
+          await writer.create(path, { ...content, ttl: checkedTtl(ttl) })
+          return `The ${kind} was created.`
         },
       })
-      if (!isDone) return
-      page.notify('The key was created.')
-      onDone(path)
-    },
-
-    async createFolder(folder: string): Promise<void> {
-      const writer = newWriter()
-      let path = ''
-      const isDone = await showFormDialog({
-        title: 'New directory',
-        fields: [pathField(folder), TTL],
-        action: 'Create',
-        submit: async ({ key = '', ttl }) => {
-          path = partsOf(key).join('/')
-          await writer.create(path, { ttl: checkedTtl(ttl) })
-        },
-      })
-      if (!isDone) return
-      page.notify('The directory was created.')
-      onDone(path)
+      if (isDone) onDone(path)
     },
 
     async edit(node: V2Node): Promise<void> {
@@ -121,7 +105,7 @@ export function v2Dialogs({ page, keys, onDone }: V2DialogsOptions) {
       const [writer, guard] = [newWriter(), versionGuard(node, 'Save')]
       const form = editFormatOf(fromText(value))
       const shownTtl = String(node.ttl ?? '')
-      const isDone = await showFormDialog({
+      await act(page, {
         title: 'Change the value',
         text: [h('p', { class: 'key-name' }, key)],
         fields: [
@@ -139,58 +123,58 @@ export function v2Dialogs({ page, keys, onDone }: V2DialogsOptions) {
           const edited = valueOfEdited(form, (given.value ?? '').replaceAll('\r\n', '\n'))
           const ttl = given.ttl === shownTtl ? undefined : checkedTtl(given.ttl)
           await guard((seen) => writer.setValue(seen, { value: edited, ttl }))
+          return 'The value was saved.'
         },
       })
-      if (!isDone) return
-      page.notify('The value was saved.')
-      onDone(partsOf(key).join('/'))
     },
 
     async setFolderTtl(node: V2Node): Promise<void> {
       const { key = '' } = node
       const writer = newWriter()
-      const isDone = await showFormDialog({
+      const shownTtl = String(node.ttl ?? '')
+      await act(page, {
         title: 'TTL of the directory',
         text: [h('p', { class: 'key-name' }, key)],
         fields: [
           {
             ...TTL,
-            value: String(node.ttl ?? ''),
-            hint: 'The directory and its contents are deleted after this time. Leave empty for no TTL.',
+            value: shownTtl,
+            hint: 'The directory and its contents are deleted after this time. Leave it unchanged to keep the expiry time, or empty for no TTL.',
           },
         ],
         action: 'Save',
-        submit: async ({ ttl }) => writer.setDirectoryTtl(node, checkedTtl(ttl)),
+        submit: async ({ ttl }) => {
+          if (ttl === shownTtl) return 'The expiry time is unchanged.'
+          await writer.setDirectoryTtl(node, checkedTtl(ttl))
+          return 'The TTL was saved.'
+        },
       })
-      if (isDone) onDone(partsOf(key).join('/'))
     },
 
     async remove(node: V2Node): Promise<void> {
       const { key = '' } = node
       const [writer, guard] = [newWriter(), versionGuard(node, 'Delete')]
-      const isDone = await showFormDialog({
+      const isDone = await act(page, {
         title: 'Delete this key?',
         text: [
           h('p', { class: 'key-name' }, key),
-          h('p', {}, 'This cannot be undone, because the v2 store keeps no history.'),
+          'This cannot be undone, because the v2 store keeps no history.',
         ],
         action: 'Delete',
         isDangerous: true,
-        submit: () => guard((seen) => writer.delete(seen)),
+        submit: () => guard((seen) => writer.delete(seen)).then(() => 'The key was deleted.'),
       })
-      if (!isDone) return
-      page.notify('The key was deleted.')
-      onDone(parentOf(key))
+      if (isDone) onDone(parentOf(key))
     },
 
     async removeFolder(node: V2Node): Promise<void> {
       const { key = '' } = node
       const writer = newWriter()
-      const isDone = await showFormDialog({
+      const isDone = await act(page, {
         title: 'Delete this directory?',
         text: [
           h('p', { class: 'key-name' }, key),
-          h('p', {}, 'This deletes all keys and directories in it. It cannot be undone.'),
+          'This deletes all keys and directories in it. It cannot be undone.',
         ],
         fields: [{ name: 'name', label: `Type ${key} to confirm` }],
         action: 'Delete',
@@ -198,11 +182,10 @@ export function v2Dialogs({ page, keys, onDone }: V2DialogsOptions) {
         submit: async ({ name = '' }) => {
           if (asDisplayed(name) !== asDisplayed(key)) throw new Error('The name does not match.')
           await writer.delete(node)
+          return 'The directory was deleted.'
         },
       })
-      if (!isDone) return
-      page.notify('The directory was deleted.')
-      onDone(parentOf(key))
+      if (isDone) onDone(parentOf(key))
     },
   }
 }

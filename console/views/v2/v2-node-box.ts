@@ -3,7 +3,18 @@ import { countText } from '../../../src/base/format/count-text.js'
 import { writeAddress } from '../../data/address.js'
 import { durationText } from '../../data/format-numbers.js'
 import type { V2Node } from '../../member/v2-keys.js'
-import { button, type Child, fact, h, link, present, row, table } from '../../page/elements.js'
+import {
+  bar,
+  button,
+  type Child,
+  fact,
+  h,
+  keyed,
+  link,
+  present,
+  row,
+  table,
+} from '../../page/elements.js'
 import { patch } from '../../page/patch.js'
 import { emptyBox } from '../../page/view.js'
 import { valueBox } from '../key-detail/value-box.js'
@@ -44,20 +55,15 @@ export class V2NodeBox {
     patch(this.#main, children)
   }
 
-  /** `patch` keeps a button that looks the same, so its listener must not capture a version. */
-  #action(label: string, open: (node: V2Node) => unknown, attributes = {}): HTMLElement {
-    const click = (): unknown => this.#node !== undefined && open(this.#node)
-    return button(label, click, { ...attributes, 'data-directory': this.#node?.dir })
-  }
-
-  #folder({ key = '', nodes = [], ttl }: V2Node): Child[] {
+  #folder(node: V2Node): Child[] {
+    const { key = '', nodes = [], ttl } = node
     const dialogs = this.#dialogs
     const path = partsOf(key).join('/')
     const actions = [
-      button('New key…', () => dialogs.createKey(path), { class: 'primary' }),
-      button('New directory…', () => dialogs.createFolder(path)),
-      path !== '' && this.#action('TTL…', dialogs.setFolderTtl),
-      path !== '' && this.#action('Delete…', dialogs.removeFolder, { class: 'danger' }),
+      button('New key…', () => dialogs.create(path, 'key'), { class: 'primary' }),
+      button('New directory…', () => dialogs.create(path, 'directory')),
+      path !== '' && button('TTL…', () => dialogs.setFolderTtl(node)),
+      path !== '' && button('Delete…', () => dialogs.removeFolder(node), { class: 'danger' }),
       ttl !== undefined && h('span', { class: 'note' }, `Expires in ${durationText(ttl)}.`),
     ]
     const rows = nodes.slice(0, this.#shownCount).map(nodeRow)
@@ -68,9 +74,9 @@ export class V2NodeBox {
     }
     return [
       key !== '' && h('h2', { class: 'key-name' }, `${key}/`),
-      h('div', { class: 'bar' }, ...actions),
+      bar(...actions),
       nodes.length === 0
-        ? emptyBox('There are no keys here.')
+        ? emptyBox('No keys are listed here. The v2 API hides names that start with “_”.')
         : table('Keys', ['Key', 'Value', 'TTL', 'Modified index'], rows),
       rest > 0 && button(`Show more (${countText(rest)})`, showMore),
     ]
@@ -81,11 +87,9 @@ export class V2NodeBox {
     const canEdit = isEditable(node)
     return [
       h('h2', { class: 'key-name' }, key),
-      h(
-        'div',
-        { class: 'bar' },
-        this.#action('Edit…', this.#dialogs.edit, { disabled: !canEdit }),
-        this.#action('Delete…', this.#dialogs.remove, { class: 'danger' }),
+      bar(
+        button('Edit…', () => this.#dialogs.edit(node), { disabled: !canEdit }),
+        button('Delete…', () => this.#dialogs.remove(node), { class: 'danger' }),
         !canEdit && h('span', { class: 'note' }, 'The v2 API cannot show all of its bytes.'),
       ),
       h(
@@ -107,6 +111,5 @@ function nodeRow({ key = '', dir, value = '', ttl, modifiedIndex = 0 }: V2Node):
     ttl === undefined ? '' : durationText(ttl),
     countText(modifiedIndex),
   )
-  tr.dataset.key = key
-  return tr
+  return keyed(key, tr)
 }

@@ -12,7 +12,7 @@ import { describeWith } from '../interop/support/requirements.js'
 import { until } from '../interop/support/until.js'
 import { ConsoleTab } from './console-tab.js'
 
-describeWith(['daemon', 'chromium', 'etcdctl', 'etcd-3.6'], 'the console of a cluster', () => {
+describeWith(['daemon', 'chromium', 'etcdctl', 'etcd-3.7'], 'the console of a cluster', () => {
   let browser: Browser
 
   const start = async (...kinds: MemberKind[]): Promise<Cluster> => {
@@ -108,8 +108,8 @@ describeWith(['daemon', 'chromium', 'etcdctl', 'etcd-3.6'], 'the console of a cl
   })
 
   test('every view works alongside etcd, and only a connected member can become leader', async () => {
-    const cluster = await start('ours', 'ours', 'etcd-3.6')
-    const [own, etcd] = [cluster.member('ours1'), cluster.member('etcd-3.63')]
+    const cluster = await start('ours', 'ours', 'etcd-3.7')
+    const [own, etcd] = [cluster.member('ours1'), cluster.member('etcd-3.73')]
     await cluster.moveLeader(own)
     const tab = await open(own.clientUrl, 'maintenance')
     await tab.see('This member is the leader.')

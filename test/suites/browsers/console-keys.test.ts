@@ -91,7 +91,6 @@ describeWith(['daemon', 'chromium', 'etcdctl'], 'single keys in the console', ()
     const matches = (request: Request) => request.url().endsWith('/kv/range')
     await user.loseResponse({ nth: 3, matches })
     await user.open('keys?prefix=many/&find=0001')
-    await user.press('Try again')
     await user.see('11 of 1,000 keys found.')
   })
 

@@ -44,7 +44,7 @@ export class ConsoleTab {
     return this.page.getByText(text).filter({ visible: true }).first().waitFor()
   }
 
-  /** Waits until the dialog has closed and the view has reloaded, which replaces its buttons. */
+  /** Waits until the dialog has closed and the view has its data. */
   async untilReloaded(): Promise<void> {
     await this.dialog.waitFor({ state: 'detached' })
     await this.page.locator('main [aria-busy]').first().waitFor({ state: 'detached' })

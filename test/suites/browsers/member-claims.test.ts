@@ -109,15 +109,11 @@ describeWith(['daemon', 'chromium', 'etcdctl', 'nginx'], 'the claims of the cons
     const lease = tab.page.getByRole('region', { name: 'Selected lease' })
     await lease.getByText('0000000000000abc').waitFor()
     await tab.keepPicture('selected lease')
-    // The countdown runs out before the page reads the lease again.
-    await tab.page.waitForResponse('**/lease/timetolive')
-    await tab.page.waitForResponse('**/lease/timetolive')
+    // The first TTL runs out meanwhile.
     await tab.page.waitForTimeout(6000)
     expect(await tab.content()).not.toContain('expired')
     clearInterval(keepAlive)
-    await lease.getByText('expired').waitFor()
-    await tab.press('Renew', lease)
-    await tab.page.locator('#notice').getByText('This lease has expired').waitFor()
+    await tab.see('This lease has expired')
   })
 
   test('the slowest requests include a failed read', async () => {
@@ -144,18 +140,16 @@ describeWith(['daemon', 'chromium', 'etcdctl', 'nginx'], 'the claims of the cons
     for (let at = 0; await put(`full/${at}${'k'.repeat(100_000)}`); at++);
     await cluster.ctl(['del', '--prefix', 'full/'])
     await compact()
-    await tab.go('cluster')
     await tab.see(/Live keys take only about .* The rest is probably tombstones/)
     await tab.keepPicture('tombstones')
     await cluster.ctl(['del', 'other'])
     await call('maintenance/alarm', { action: 'ACTIVATE', memberID: 1, alarm: 'NOSPACE' })
-    await tab.go('maintenance')
     await compact()
+    await tab.see('Disarm all…')
     await tab.page.getByRole('button', { name: 'Disarm…' }).first().click()
     await tab.see('Writes will still be rejected')
     await tab.keepPicture('disarm one alarm')
     await tab.submit('Cancel')
-    await tab.untilReloaded()
     await tab.press('Disarm all…')
     await tab.submit('Disarm')
     await tab.page.getByRole('heading', { name: 'Alarms' }).waitFor({ state: 'detached' })

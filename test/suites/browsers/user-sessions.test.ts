@@ -82,9 +82,10 @@ describeWith(['daemon', 'chromium', 'etcdctl'], 'the sessions of the console', (
     await tab.press('Enable…')
     await enable('ü'.repeat(37))
     await tab.see('at most 72 bytes')
-    await tab.page.route(/user\/add/, (route) => route.abort(), { times: 1 })
+    const json = { message: 'etcdserver: too many requests' }
+    await tab.page.route(/user\/add/, (route) => route.fulfill({ status: 429, json }), { times: 1 })
     await enable('pw')
-    await tab.dialog.getByText('not responding').waitFor()
+    await tab.dialog.getByText('too many requests').waitFor()
     await enable('pw')
     await tab.see('Disable…')
     expect(await asRoot('user', 'get', 'root')).toContain('root second')
@@ -140,7 +141,7 @@ describeWith(['daemon', 'chromium', 'etcdctl'], 'the sessions of the console', (
       await endTokensOf('root')
       await tab.submit('Create', { Name: `before-${next}` })
       await tab.signIn(next, 'pw')
-      await tab.see('New role…')
+      await tab.row('before-root').waitFor()
     }
     expect((await asRoot('role', 'list')).match(/before-\w+/g)).toEqual(['before-root'])
   })

@@ -1,15 +1,16 @@
-import { countOf, countText } from '../../../../src/base/format/count-text.js'
-import { keyOfName, nameOfKey } from '../../../../src/base/format/key-name.js'
+import { countOf } from '../../../../src/base/format/count-text.js'
+import { keyOfName } from '../../../../src/base/format/key-name.js'
 import { writeAddress } from '../../../data/address.js'
-import { type ListScope, scopeText } from '../../../data/keys/key-scope.js'
-import { type Job, jobsOf } from '../../../jobs/job-list.js'
+import { type ListScope, rangeOf, scopeText } from '../../../data/keys/key-scope.js'
+import { shownName } from '../../../data/keys/shown-name.js'
+import type { Job } from '../../../jobs/job-list.js'
+import { startJob } from '../../../jobs/job-panel.js'
 import type { Selection } from '../../../member/bulk/key-selection.js'
 import { type CopyRequest, copySelection, verbOf } from '../../../member/bulk/prefix-copy.js'
-import { busyButton } from '../../../page/busy-button.js'
-import { h, link, present } from '../../../page/elements.js'
+import { present } from '../../../page/elements.js'
 import { showFormDialog } from '../../../page/form-dialog.js'
 import type { Page, ViewOptions } from '../../../page/view.js'
-import { outsideViews, sampleList, selectForDialog } from './dialog-parts.js'
+import { bulkOptions, outsideViews, sampleList, selectForDialog } from './dialog-parts.js'
 
 /** Counts the keys of a scope, asks for a new prefix, and starts a job that copies or moves them. */
 export async function copyKeys(
@@ -22,12 +23,12 @@ export async function copyKeys(
   if (selection === undefined) return
   await showFormDialog({
     title: `Copy or move ${countOf(selection.count, 'key')}`,
-    text: [h('p', {}, `This copies or moves ${scopeText(scope)}:`), sampleList(selection)],
+    text: [`This copies or moves ${scopeText(scope)}:`, sampleList(selection)],
     fields: [
       {
         name: 'target',
         label: 'New prefix',
-        value: nameOfKey(proposed.target),
+        value: shownName(proposed.target),
         isOptional: true,
         hint: 'Replaces the current prefix. If it extends the current prefix, keys that already have it stay. No key is overwritten.',
       },
@@ -43,7 +44,7 @@ export async function copyKeys(
     submit: async (given) => {
       const request = { target: keyOfName(given.target ?? ''), isMove: given.move !== undefined }
       if (request.target === scope.prefix) throw new Error('The keys already have this prefix.')
-      jobsOf(page).start(copyJob(page, selection, request))
+      startJob(page, copyJob(page, selection, request))
     },
   })
 }
@@ -52,14 +53,17 @@ function copyJob(page: Page, selection: Selection, request: CopyRequest): Job {
   const { scope, count } = selection
   const { target, isMove } = request
   const verb = verbOf(request)
+  // An undo recreates the sources before it deletes the targets. One prefix may contain the other.
+  const outer = [scope.prefix, target].find(
+    (one) => scope.prefix.startsWith(one) && target.startsWith(one),
+  )
+  const movedPrefixes = outer === undefined ? [scope.prefix, target] : [outer]
+  const ranges = (isMove ? movedPrefixes : [target]).map((prefix) => rangeOf({ prefix }))
   return {
-    title: `${isMove ? 'Move' : 'Copy'} ${scopeText(scope)} to ${nameOfKey(target) || 'no prefix'}`,
-    writesKeys: true,
-    async run({ calls, signal, progress }) {
-      progress('Checking the target keys…')
-      const onProgress = (done: number): void =>
-        progress(`${countText(done)} of ${countOf(count, 'key')} ${verb}…`, done / count)
-      const options = { ...request, calls, signal, onProgress }
+    title: `${isMove ? 'Move' : 'Copy'} ${scopeText(scope)} to ${shownName(target) || 'no prefix'}`,
+    async run(job) {
+      job.progress('Checking the target keys…')
+      const options = { ...request, ...bulkOptions(job, count, verb, ranges) }
       const { written, atTarget, newer } = await copySelection(selection, options)
       return present([
         `${countOf(written, 'key')} ${verb}.`,
@@ -68,8 +72,8 @@ function copyJob(page: Page, selection: Selection, request: CopyRequest): Job {
       ]).join(' ')
     },
     nextSteps: (isComplete) => [
-      !isComplete && busyButton('Try again…', () => copyKeys(outsideViews(page), scope, request)),
-      link('Show the keys', writeAddress('keys', { prefix: target })),
+      !isComplete && ['Try again…', () => copyKeys(outsideViews(page), scope, request)],
+      ['Show the keys', writeAddress('keys', { prefix: target })],
     ],
   }
 }

@@ -1,15 +1,16 @@
 /** What the dialogs of the bulk actions have in common. */
+
 import type { ByteString } from '../../../../src/base/bytes/byte-string.js'
-import { countOf } from '../../../../src/base/format/count-text.js'
-import { nameOfKey } from '../../../../src/base/format/key-name.js'
+import { countOf, countText } from '../../../../src/base/format/count-text.js'
+import type { KeyRange } from '../../../../src/key-restore/key-store.js'
 import type { ListScope } from '../../../data/keys/key-scope.js'
+import { shownName } from '../../../data/keys/shown-name.js'
+import type { JobContext } from '../../../jobs/job-list.js'
 import { type Selection, selectKeys } from '../../../member/bulk/key-selection.js'
-import { type Child, h } from '../../../page/elements.js'
+import type { BulkOptions } from '../../../member/bulk/write-steps.js'
+import { h } from '../../../page/elements.js'
 import type { FormField } from '../../../page/form-dialog.js'
 import type { Page, ViewOptions } from '../../../page/view.js'
-
-export const warning = (...children: readonly Child[]): HTMLElement =>
-  h('p', { class: 'state weak' }, ...children)
 
 /** The first few of `count` keys. */
 export function sampleList(
@@ -19,7 +20,7 @@ export function sampleList(
   return h(
     'ul',
     { class: 'samples' },
-    ...keys.samples.map((key) => h('li', { class: 'code' }, nameOfKey(key))),
+    ...keys.samples.map((key) => h('li', { class: 'code' }, shownName(key))),
     rest > 0 && h('li', {}, `and ${countOf(rest, 'more key')}`),
   )
 }
@@ -49,3 +50,18 @@ export async function selectForDialog(
   page.notify(selection.count === 0 ? `There are no keys to ${verb}.` : '')
   return selection.count === 0 ? undefined : selection
 }
+
+/** Connects the writes of `count` keys in these ranges to the progress and the undo of their job. */
+export const bulkOptions = (
+  job: JobContext,
+  count: number,
+  verb: string,
+  ranges: readonly KeyRange[],
+): BulkOptions => ({
+  ...job,
+  onProgress: (done) =>
+    job.progress(`${countText(done)} of ${countOf(count, 'key')} ${verb}…`, done / count),
+  onCommit(revision) {
+    for (const range of ranges) job.record(range, revision)
+  },
+})

@@ -1,10 +1,6 @@
-import type { ByteString } from '../../../../src/base/bytes/byte-string.js'
 import { countOf, countText } from '../../../../src/base/format/count-text.js'
-import {
-  planRestore,
-  type RestorePlan,
-  type RestoreRequest,
-} from '../../../../src/key-restore/plan.js'
+import type { KeyStore } from '../../../../src/key-restore/key-store.js'
+import { planRestore } from '../../../../src/key-restore/plan.js'
 import {
   failedCount,
   type Outcome,
@@ -17,161 +13,190 @@ import {
   runRestore,
 } from '../../../../src/key-restore/restore.js'
 import { historyAt } from '../../../../src/key-restore/scan.js'
+import type { UndoPlan } from '../../../../src/key-restore/undo.js'
 import { writeAddress } from '../../../data/address.js'
 import { filterOf, type KeyScope, rangeOf, scopeText } from '../../../data/keys/key-scope.js'
-import { samplesText, skippedTexts } from '../../../data/keys/restore-text.js'
-import { type Job, jobsOf } from '../../../jobs/job-list.js'
+import { skippedTexts, sumOfReports } from '../../../data/keys/restore-text.js'
+import type { Job, JobEntry } from '../../../jobs/job-list.js'
+import { startJob } from '../../../jobs/job-panel.js'
+import { planJobUndo } from '../../../member/bulk/job-undo.js'
 import { gatewayStore } from '../../../member/gateway-store.js'
 import { isCompacted } from '../../../member/key-reader.js'
 import { RepeatingCalls } from '../../../member/lost-response.js'
-import { busyButton } from '../../../page/busy-button.js'
-import { button, type Child, h, link, present } from '../../../page/elements.js'
-import { showFormDialog } from '../../../page/form-dialog.js'
+import { type Child, link, paragraph, present, warning } from '../../../page/elements.js'
+import { showFormDialog, showNotice } from '../../../page/form-dialog.js'
 import type { Page, ViewOptions } from '../../../page/view.js'
-import { checkCount, countField, outsideViews, sampleList, warning } from './dialog-parts.js'
+import { checkCount, countField, outsideViews, sampleList } from './dialog-parts.js'
+
+/** What a restore or an undo is about to write. It has one plan for each range of keys. */
+interface Restoration {
+  readonly title: string
+  readonly isUndo: boolean
+  /** Each plan reads the old keys at its `sourceRevision`. */
+  readonly plans: readonly UndoPlan[]
+}
 
 interface PastKeys {
   readonly scope: KeyScope
   readonly revision: string
   /** How precise the revision is, if it was derived from a time. */
   readonly exactness?: string | undefined
-  /** Only recreates deleted keys: a key that exists again may belong to another client now. */
-  readonly isUndo: boolean
-  /** Narrows the scope to the keys that a job has written. */
-  readonly written?: ReadonlySet<ByteString> | undefined
 }
 
-const keysText = ({ scope, written }: PastKeys): string =>
-  written === undefined ? scopeText(scope) : `the keys that a job changed among ${scopeText(scope)}`
-
-const compactedText = ({ revision }: PastKeys): string =>
-  `Revision ${countText(revision)} has been compacted, so the cluster no longer has these values. ` +
+const COMPACTED =
+  'The history has been compacted, so the cluster no longer has the old values. ' +
   'To get the keys back, import them from a snapshot that was saved earlier.'
 
 /** Previews a restore, asks for confirmation, and starts a job. Resolves to whether it did. */
 export async function restoreKeys(options: ViewOptions, past: PastKeys): Promise<boolean> {
   const { page, signal } = options
-  const { scope, revision, isUndo, written } = past
-  const store = gatewayStore(new RepeatingCalls(page.calls, { timeoutMs: 0 }))
-  const request: RestoreRequest = {
-    range: rangeOf(scope),
-    includes: written === undefined ? filterOf(scope) : ({ key }) => written.has(key),
-    source: historyAt(store, Number(revision)),
-    revertsChanged: !isUndo,
-    deletesNewer: !isUndo,
-  }
-  const plan = await planRestore(store, request, signal)
-  const onProgress = ({ examined, total }: RestoreReport): void =>
-    page.notify(`${countText(examined)} of ${countOf(total, 'key')} compared…`)
-  const preview = await previewRestore(plan, { signal, onProgress }).catch((error: unknown) => {
-    if (!isCompacted(error)) throw error
+  const { scope, exactness } = past
+  const sourceRevision = Number(past.revision)
+  const title = `Restore ${scopeText(scope)} to revision ${countText(sourceRevision)}`
+  const previewed = await preview(options, async (store) => {
+    const source = historyAt(store, sourceRevision)
+    const request = {
+      range: rangeOf(scope),
+      includes: filterOf(scope),
+      source,
+      revertsChanged: true,
+      deletesNewer: true,
+    }
+    return [{ ...(await planRestore(store, request, signal)), sourceRevision }]
   })
-  signal.throwIfAborted()
-  page.notify('')
-  if (preview !== undefined && writtenCount(preview) > 0) {
-    return confirmRestore(page, past, { plan, preview })
-  }
-  const skipped = preview === undefined ? [] : skippedTexts(preview, 'cannot be restored')
-  if (preview !== undefined && skipped.length === 0) {
-    page.notify(isUndo ? 'All deleted keys exist.' : 'Nothing has changed since that revision.')
-    return false
-  }
-  const prefix = 'key' in scope ? scope.key : scope.prefix
-  const importLink = link('Import from a snapshot', writeAddress('import', { prefix }))
-  const reasons = preview === undefined ? [compactedText(past), importLink] : skipped
-  const text = reasons.map((reason) => h('p', {}, reason))
-  await showFormDialog({ title: 'Nothing can be restored', text, action: 'Close', isNotice: true })
-  return false
-}
-
-function changeList({ outcomes }: RestoreReport): Child[] {
-  const part = (outcome: Outcome, text: string): Child[] => {
-    const keys = outcomes[outcome]
-    if (keys.count === 0) return []
-    return [h('p', {}, `${countOf(keys.count, 'key')} ${text}:`), sampleList(keys)]
-  }
-  return [
-    ...part('recreated', 'deleted since then will be recreated'),
-    ...part('reverted', 'changed since then will be overwritten'),
-    ...part('deleted', 'created since then will be kept, unless you check the box'),
-  ]
-}
-
-function confirmRestore(
-  page: Page,
-  past: PastKeys,
-  { plan, preview }: Readonly<{ plan: RestorePlan; preview: RestoreReport }>,
-): Promise<boolean> {
-  const { scope, revision, exactness, isUndo } = past
-  const { keptChanged, deleted } = preview.outcomes
-  const count = writtenCount(preview)
-  const needsCount = !isUndo && !('key' in scope)
-  const exact = { name: 'exact', label: 'Delete the keys created since then' }
+  if (previewed === undefined) return false
+  const { plans, report } = previewed
+  const newerCount = report.outcomes.deleted.count
+  // Newer keys are deleted only on request, unless that is all there is to do.
+  const restoredCount = writtenCount(report) - newerCount
+  const isOptional = restoredCount > 0 && newerCount > 0
+  const count = restoredCount || newerCount
+  const exact = {
+    name: 'exact',
+    type: 'checkbox',
+    label: `Also delete the ${countOf(newerCount, 'key')} created since then`,
+  } as const
   return showFormDialog({
-    title: `${countOf(count, 'key differs', 'keys differ')} from revision ${countText(revision)}`,
+    title: `${restoredCount === 0 ? 'Delete' : 'Restore'} ${countOf(count, 'key')}?`,
     text: [
-      h('p', {}, `This restores ${keysText(past)}, with the old values and leases.`),
-      exactness !== undefined && h('p', {}, exactness),
-      ...changeList(preview),
-      keptChanged.count > 0 &&
-        warning(
-          `${countOf(keptChanged.count, 'key')} written again since then will not be overwritten: ${samplesText(keptChanged)}.`,
-        ),
-      ...skippedTexts(preview, 'will be skipped').map((text) => warning(text)),
+      `This restores ${scopeText(scope)} to revision ${countText(sourceRevision)}, with the old values and leases.`,
+      exactness !== undefined && exactness,
+      ...changeList(report, 'since then', isOptional ? 'kept by default' : 'deleted'),
     ],
-    fields: [
-      ...(deleted.count > 0 ? [{ ...exact, type: 'checkbox' } as const] : []),
-      ...(needsCount ? [countField(count)] : []),
-    ],
-    action: 'Restore',
+    fields: [...(isOptional ? [exact] : []), ...('key' in scope ? [] : [countField(count)])],
+    action: restoredCount === 0 ? 'Delete' : 'Restore',
     submit: async (given) => {
-      if (needsCount) checkCount(given.count, count)
-      jobsOf(page).start(
-        restoreJob(page, past, { ...plan, deletesNewer: given.exact !== undefined }),
-      )
+      if (!('key' in scope)) checkCount(given.count, count)
+      const deletesNewer = !isOptional || given.exact !== undefined
+      const chosen = plans.map((plan) => ({ ...plan, deletesNewer }))
+      startJob(page, restorationJob(page, { title, isUndo: false, plans: chosen }))
     },
   })
 }
 
-/** Running the job again finishes it, because its plan stays the same. */
-function restoreJob(page: Page, past: PastKeys, plan: RestorePlan): Job {
-  const doneText = (report: RestoreReport): string =>
-    `${countOf(writtenCount(report), 'key')} restored`
-  const written = new Set<ByteString>()
-  const before = { scope: past.scope, revision: String(plan.baseRevision), isUndo: false, written }
+/** Previews the undo of exactly the revisions that a job wrote, and starts it after confirmation. */
+export async function undoJob(page: Page, { title, writes }: JobEntry): Promise<void> {
+  const options = outsideViews(page)
+  const previewed = await preview(options, async (store) => {
+    const plans: (UndoPlan | undefined)[] = []
+    for (const one of writes) plans.push(await planJobUndo(one, store, page.calls, options.signal))
+    return plans.filter((plan) => plan !== undefined)
+  })
+  if (previewed === undefined) return
+  const { plans, report } = previewed
+  await showFormDialog({
+    title: `Undo the changes to ${countOf(writtenCount(report), 'key')}?`,
+    text: [`This undoes “${title}”.`, ...changeList(report, 'by the job')],
+    action: 'Undo',
+    submit: async () =>
+      startJob(page, restorationJob(page, { title: `Undo: ${title}`, isUndo: true, plans })),
+  })
+}
+
+/** Undefined = there is nothing to write, and the user has been told why. */
+async function preview(
+  { page, signal }: ViewOptions,
+  plan: (store: KeyStore) => Promise<readonly UndoPlan[]>,
+): Promise<{ plans: readonly UndoPlan[]; report: RestoreReport } | undefined> {
+  const onProgress = ({ examined, total }: RestoreReport): void =>
+    page.notify(`${countText(examined)} of ${countOf(total, 'key')} compared…`)
+  let reasons: readonly Child[]
+  try {
+    page.notify('Reading the history…')
+    const plans = await plan(gatewayStore(new RepeatingCalls(page.calls, { signal, timeoutMs: 0 })))
+    const report = sumOfReports(
+      await Promise.all(plans.map((one) => previewRestore(one, { signal, onProgress }))),
+    )
+    signal.throwIfAborted()
+    if (writtenCount(report) > 0) return { plans, report }
+    reasons = skippedTexts(report, 'cannot be restored')
+  } catch (error) {
+    if (!isCompacted(error)) throw error
+    reasons = [COMPACTED, link('Import from a snapshot', writeAddress('import'))]
+  } finally {
+    page.notify('')
+  }
+  if (reasons.length === 0) page.notify('Nothing has changed since then.')
+  else await showNotice('Nothing can be restored', ...reasons)
+  return undefined
+}
+
+function changeList(report: RestoreReport, when: string, fateOfNewer = 'deleted'): Child[] {
+  const part = (outcome: Outcome, text: string): Child[] => {
+    const keys = report.outcomes[outcome]
+    if (keys.count === 0) return []
+    return [paragraph(`${countOf(keys.count, 'key')} ${text}:`), sampleList(keys)]
+  }
+  return [
+    ...part('recreated', `deleted ${when} will be recreated`),
+    ...part('reverted', `changed ${when} will be overwritten`),
+    ...part('deleted', `created ${when} will be ${fateOfNewer}`),
+    ...skippedTexts(report, 'will be skipped').map((text) => warning(text)),
+  ]
+}
+
+/** Running the job again finishes it, because its plans stay the same. */
+function restorationJob(page: Page, { title, isUndo, plans }: Restoration): Job {
+  const doneText = (report: RestoreReport): string => {
+    const { count } = report.outcomes.deleted
+    if (isUndo) return `The changes to ${countOf(writtenCount(report), 'key')} were undone`
+    const restored = `${countOf(writtenCount(report) - count, 'key')} restored`
+    return count === 0 ? restored : `${restored}, and ${countOf(count, 'newer key')} deleted`
+  }
   let canContinue = false
   const job: Job = {
-    title: `Restore ${keysText(past)} to revision ${countText(past.revision)}`,
-    writesKeys: true,
-    async run({ calls, signal, progress }) {
-      const store = gatewayStore(calls, written)
-      const source = historyAt(store, Number(past.revision))
+    title,
+    async run({ calls, signal, progress, record }) {
+      const reports: RestoreReport[] = []
       const onProgress = (report: RestoreReport): void =>
-        progress(`${doneText(report)}…`, report.examined / report.total)
+        progress(`${doneText(sumOfReports([...reports, report]))}…`, report.examined / report.total)
       canContinue = false
-      const report = await runRestore({ ...plan, store, source }, { signal, onProgress }).catch(
-        (error: unknown) => {
-          if (!(error instanceof RestoreInterrupted)) throw error
-          const { inDoubt } = error.report
-          canContinue = !isCompacted(error.cause)
-          const sentences = present([
-            `${doneText(error.report)}.`,
-            inDoubt > 0 && `The outcome for ${countOf(inDoubt, 'more key')} is unknown.`,
-            canContinue ? `Cause: ${error.message}` : compactedText(past),
-          ])
-          throw new Error(sentences.join(' '), { cause: error })
-        },
-      )
+      try {
+        for (const plan of plans) {
+          const store = gatewayStore(calls, (revision) => record(plan.range, revision))
+          const source = historyAt(store, plan.sourceRevision)
+          reports.push(await runRestore({ ...plan, store, source }, { signal, onProgress }))
+          // The undo of a move must not delete targets whose sources it has failed to recreate.
+          if (failedCount(sumOfReports(reports)) > 0) break
+        }
+      } catch (error) {
+        if (!(error instanceof RestoreInterrupted)) throw error
+        const { inDoubt } = error.report
+        canContinue = !isCompacted(error.cause)
+        const sentences = present([
+          `${doneText(sumOfReports([...reports, error.report]))}.`,
+          inDoubt > 0 &&
+            `The outcome for ${countOf(inDoubt, 'more key')} is unknown. An undo cannot include them.`,
+          canContinue ? `Cause: ${error.message}` : COMPACTED,
+        ])
+        throw new Error(sentences.join(' '), { cause: error })
+      }
+      const report = sumOfReports(reports)
       const result = [`${doneText(report)}.`, ...skippedTexts(report, 'skipped')].join(' ')
       if (failedCount(report) > 0) throw new Error(result)
       return result
     },
-    nextSteps: () => [
-      canContinue && button('Continue', async () => jobsOf(page).start(job)),
-      !past.isUndo &&
-        written.size > 0 &&
-        busyButton('Undo…', () => restoreKeys(outsideViews(page), before)),
-    ],
+    nextSteps: () => [canContinue && ['Continue', () => startJob(page, job)]],
   }
   return job
 }

@@ -1,8 +1,10 @@
 // Goal: the console explains the cluster's health, the effect of a membership change on the quorum,
 // and how to start a new member. Method: fixed cases.
+
 import { expect, test } from 'vitest'
 import { clusterHealth } from '../../../../console/data/cluster/cluster-health.js'
 import { quorumOf, votesText } from '../../../../console/data/cluster/quorum.js'
+import { checkStartSettings } from '../../../../console/data/cluster/start-command.js'
 import { shellWord } from '../../../../console/data/shell-word.js'
 
 test('more than half of the voters are a quorum', () => {
@@ -45,4 +47,15 @@ test('without a quorum, the advice names the members to start', () => {
   expect([kind, text]).toEqual(['bad', 'no quorum'])
   expect(advice).toMatch(/only 1 of 3 voters.*cannot reach m2 and m3.*etcdutl rescue/)
   expect(advice).not.toContain('snapshot')
+})
+
+test("a new member cannot have another member's own URL, but may share a common one", () => {
+  const shared = 'http://balancer:2379'
+  const members = [
+    { ID: '1', name: 'a', clientURLs: ['http://10.0.0.1:2379', 'http://localhost:2379', shared] },
+    { ID: '2', name: 'b', clientURLs: [shared] },
+  ]
+  const check = (url: string) => () => checkStartSettings({ name: 'c', clientUrls: [url] }, members)
+  expect(check('http://10.0.0.1:2379')).toThrow('belongs to the member a')
+  for (const url of ['http://localhost:2379', shared]) expect(check(url)).not.toThrow()
 })

@@ -123,7 +123,7 @@ test.each([
   const selection = await selectKeys({ prefix: '', search }, options)
   for (const key of 'bd') store.set(key, 'stale again')
   store.set('c', undefined)
-  expect((await deleteSelection(selection, options)).written).toEqual(new Set(gone))
+  expect((await deleteSelection(selection, options)).count).toBe(gone.length)
   expect(Object.keys(store.all())).toEqual(left)
 })
 

@@ -149,9 +149,9 @@ describeWith(['daemon', 'chromium'], 'the console', () => {
     await put('locks/taken', 'theirs')
     await call('lease/revoke', { ID: revoked })
     await press('Undo…')
-    await press('Restore')
+    await press('Undo')
     expect(await jobResult(page)).toContain(
-      '1 key restored. 1 key skipped, because its lease has expired: locks/revoked.',
+      'The changes to 1 key were undone. 1 key skipped, because it was written again since then: locks/taken. 1 key skipped, because its lease has expired: locks/revoked.',
     )
     const { kvs } = await call('kv/range', { key: base64('locks/'), range_end: base64('locks0') })
     expect(kvs).toMatchObject([

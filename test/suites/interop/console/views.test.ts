@@ -143,8 +143,8 @@ describeWith(['daemon', 'chromium'], 'the console of three members', () => {
     await page.getByLabel('Type 2 to confirm').fill('2')
     await page.getByRole('dialog').getByRole('button', { name: 'Delete' }).click()
     await press('Undo…')
-    await see('2 keys deleted since then')
-    await press('Restore')
+    await see('2 keys deleted by the job')
+    await press('Undo')
     await page.getByRole('treeitem', { name: 'b' }).waitFor()
   })
 
