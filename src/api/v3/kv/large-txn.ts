@@ -1,5 +1,4 @@
 /** Checks a transaction with thousands of operations in steps, before it is proposed. */
-import { isCallerGone } from '../../../base/caller-gone.js'
 import type { ErrorCode } from '../../../base/errors.js'
 import type { SlicedWork } from '../../../base/scheduling/sliced-work.js'
 import { checkTxnInSlices } from '../../../core/mvcc/txn/txn-checks.js'
@@ -28,7 +27,7 @@ type CheckedTxn = Readonly<{ request: TxnRequest; encoded: Uint8Array }>
 
 /**
  * Calls `done` once, in a later event-loop iteration, with an error or with a copy of the request.
- * The call has reserved the memory of its request until it finishes.
+ * The call has reserved the decoded request, but not its bytes.
  */
 export function checkLargeTxn(
   context: ServiceContext,
@@ -38,11 +37,16 @@ export function checkLargeTxn(
 ): void {
   // The given bytes are valid only until the handler returns.
   const work = decodeAndCheck(new Uint8Array(encoded), context.txnOpsMax)
+  const { length } = encoded
+  context.memoryBudget?.reserve('requests', length)
   const scheduler = context.responseBudget.scheduler.forClient(call.remoteAddress)
   const step = (): void => {
-    const next = isCallerGone(call) ? ({ done: true, value: 'CANCELED' } as const) : work.next()
-    if (next.done === true) done(next.value)
-    else scheduler.add(step)
+    // An abandoned read still gets its response. The proposal queue drops an abandoned write.
+    const next = call.isCancelled ? ({ done: true, value: 'CANCELED' } as const) : work.next()
+    if (next.done === true) {
+      context.memoryBudget?.release('requests', length)
+      done(next.value)
+    } else scheduler.add(step)
   }
   scheduler.add(step)
 }
