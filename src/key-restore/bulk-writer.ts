@@ -94,11 +94,17 @@ export class BulkWriter<Item extends Readonly<{ key: string }>> {
     if (errors.length > 0) throw errors[0]
   }
 
-  /** Writes the items in one transaction if the member accepts that, and otherwise like `write`. */
-  async writeAtOnce(items: readonly Item[]): Promise<void> {
+  /**
+   * Writes the items in one transaction if the member accepts that, and otherwise like `write`.
+   * The items for which `isLast` holds are then sent only after all others have been written.
+   */
+  async writeAtOnce(items: readonly Item[], isLast = (_item: Item) => false): Promise<void> {
     const mayFit = items.length <= AT_ONCE_COUNT_MAX && this.#bytesOf(items) <= AT_ONCE_BYTES_MAX
     // A tenant's rate limit admits a transaction of any size after a delay.
-    await this.write(mayFit && items.length > 0 ? await this.#send(items, 1) : [items])
+    const rest = mayFit && items.length > 0 ? (await this.#send(items, 1)).flat() : items
+    if (rest.length === 0) return
+    await this.write([rest.filter((item) => !isLast(item))])
+    await this.write([rest.filter(isLast)])
   }
 
   async *#batchesOf(

@@ -84,8 +84,9 @@ async function write(
     try {
       await probeLargest(store, changes, signal)
       // If the writes stop halfway, a renamed key should exist twice rather than not at all.
-      const deletions = changes.filter(({ wanted }) => wanted === undefined)
-      await writer.writeAtOnce(changes.filter(({ wanted }) => wanted).concat(deletions))
+      const isDeletion = ({ wanted }: Change): boolean => wanted === undefined
+      const puts = changes.filter((change) => !isDeletion(change))
+      await writer.writeAtOnce(puts.concat(changes.filter(isDeletion)), isDeletion)
     } catch (error) {
       const failure = error instanceof ClientError ? session.failureOf(error) : undefined
       const reason = signal.aborted ? 'interrupted' : (failure?.message ?? failureText(error))

@@ -144,6 +144,15 @@ test('a concurrent change stops the write, and the error tells how far it got', 
   expect((await apply(file)).stdout).toContain('99 created, 1 changed, 0 deleted, 100 unchanged')
 })
 
+test('no key is pruned before all puts have succeeded', async () => {
+  const { must, apply } = await member()
+  await apply(manyKeys('/app/old/', 200))
+  const conflict: Hook = async (_method, { compare = [] }) =>
+    compare.length > 0 && must('put', '/app/new/1000', 'theirs')
+  expect((await apply(manyKeys('/app/new/', 200), PRUNE, conflict)).code).toBe(1)
+  expect(await must('export', '/app/old/', '--prefix')).toContain('/app/old/1199')
+})
+
 test('an export is from one revision, and a failed one cannot be applied', async () => {
   const { must, run, apply, revision } = await member()
   await apply(manyKeys('/app/', 100))
