@@ -7,6 +7,7 @@ import { ClientError } from '../../../../src/client/client-error.js'
 import { METHODS } from '../../../../src/client/methods.js'
 import { outlastingOutages } from '../../../../src/cmd/etcdctl/commands/make-mirror/outlasting-outages.js'
 import { runEtcdctl } from '../../../../src/cmd/etcdctl/program.js'
+import { TestCluster } from '../../../../src/index.js'
 import { startMember, type TestMember } from '../../../client/test-member.js'
 import { RecordedConsole } from '../recorded-console.js'
 
@@ -18,7 +19,7 @@ beforeAll(async () => {
 })
 afterAll(() => Promise.all([source.stop(), standby.stop()]))
 
-function start({ url }: TestMember, line: string) {
+function start({ url }: Pick<TestMember, 'url'>, line: string) {
   const console = new RecordedConsole()
   const environment = { ETCDCTL_ENDPOINTS: url, ETCDCTL_COMMAND_TIMEOUT: '60s' }
   let interrupt = (): void => undefined
@@ -35,7 +36,7 @@ function start({ url }: TestMember, line: string) {
   return { console, code, stop }
 }
 
-async function ctl(member: TestMember, ...lines: string[]): Promise<string> {
+async function ctl(member: Pick<TestMember, 'url'>, ...lines: string[]): Promise<string> {
   let printed = ''
   for (const line of lines) {
     const { console, code } = start(member, line)
@@ -101,7 +102,9 @@ test('a mirror resumes at the revision that it logged, until that is compacted',
   await ctl(source, `compaction ${revision}`)
   const { console, code } = mirror(flags)
   expect(await code).toBe(1)
-  expect(console.stderr).toMatch(/--prune and without --rev.*\nError: .* has been compacted\n$/)
+  expect(console.stderr).toMatch(
+    /--prune and without --rev.* deletes .*\nError: .* has been compacted\n$/,
+  )
 })
 
 test('a mirror outlasts a restart of either side', async () => {
@@ -112,6 +115,17 @@ test('a mirror outlasts a restart of either side', async () => {
   await source.restart()
   await ctl(source, 'del g/1')
   await copies('g/').toBe('g/2 1')
+})
+
+test('a mirror resumes from a member that has lost its quorum', async () => {
+  const cluster = await TestCluster.start({ size: 2 })
+  onTestFinished(() => cluster.stop())
+  const survivor = { url: cluster.endpoints[0] ?? '' }
+  await ctl(survivor, 'put i/1 1')
+  await cluster.stopMember(1)
+  await expect.poll(() => ctl(survivor, 'endpoint status -w fields')).toContain('"Leader" : 0 ')
+  start(survivor, `make-mirror --prefix i/ --rev 2 ${standby.url}`)
+  await copies('i/').toBe('i/1 1')
 })
 
 test.each([

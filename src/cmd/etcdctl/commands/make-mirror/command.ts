@@ -17,6 +17,9 @@ import { Mirror } from './mirror.js'
 const TOTAL_EVERY_MS = 30_000
 /** The server's default for --max-txn-ops. */
 const TXN_OPS_MAX = 128
+const CANNOT_RESUME =
+  'this mirror cannot resume; start it with --prune and without --rev. --prune deletes the keys ' +
+  'under the destination prefix that the source lacks, also those of other writers'
 
 function prefixesOf({ flags }: Session): { readonly from: string; readonly to: string } {
   const from = latin1FromBytes(bytesFromText(flags.text('prefix')))
@@ -91,7 +94,7 @@ async function runMirror(session: Session, mirror: Mirror): Promise<void> {
     await mirror.run(session.flags.number('rev'), logPosition)
   } catch (error) {
     if (ClientError.from(error).code !== 'COMPACTED') logPosition()
-    else session.log('warn', 'this mirror cannot resume; start it with --prune and without --rev')
+    else session.log('warn', CANNOT_RESUME)
     if (error instanceof CommandFailure) throw error
     if (error instanceof ClientError || !isError(error)) throw session.failureOf(error)
     // The writer names a key that is too large. The error line stays etcd's.

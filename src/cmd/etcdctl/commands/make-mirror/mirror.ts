@@ -5,7 +5,6 @@ import { badArguments, CommandFailure } from '../../../../cli/command-failure.js
 import type { EtcdClient } from '../../../../client/client.js'
 import { bareReason, ClientError } from '../../../../client/client-error.js'
 import { METHODS } from '../../../../client/methods.js'
-import { FAILOVER } from '../../../../client/watch/watch.js'
 import { BulkWriter } from '../../../../key-restore/bulk-writer.js'
 import {
   type Entry,
@@ -106,7 +105,8 @@ export class Mirror {
     const range = wireRange(rangeOf(prefixes.from))
     // Without progress notifications, a compaction would overtake the position of a quiet prefix.
     const request = { ...range, startRevision: revision(this.nextRevision), progressNotify: true }
-    for await (const response of from.watch(request, FAILOVER)) {
+    // The watch needs no leader, so that a member without a quorum still delivers its last changes.
+    for await (const response of from.watch(request)) {
       if (response.compactRevision !== 0 && response.cancelReason === '') {
         throw new ClientError({ status: 11, message: COMPACTED })
       }
