@@ -26,6 +26,11 @@ export interface UndoRequest {
 export interface UndoPlan extends RestorePlan {
   /** The revision that has the old keys. `source` reads it from the cluster's history. */
   readonly sourceRevision: number
+  /**
+   * The keys that the plan cannot revert, because another revision wrote them after
+   * `sourceRevision` but before their first change. Each has the revision of that change, in order.
+   */
+  readonly deferredKeys?: ReadonlyMap<string, number>
 }
 
 /** Sorts spans, and joins those that overlap or are adjacent. A number is a single revision. */
@@ -58,17 +63,22 @@ export async function planUndo(
   /** The last of the revisions that changed each key. */
   const changedKeys = new Map<string, number>()
   const touchedKeys = new Set<string>()
+  const deferredKeys = new Map<string, number>()
   let found: { sourceRevision: number; lowest: string; highest: string } | undefined
   for await (const chunk of events({ first: span?.first ?? 1, last: base.baseRevision })) {
     signal?.throwIfAborted()
     for (const { key, revision } of chunk) {
       while (span !== undefined && span.last < revision) span = spans.next().value
       if (span !== undefined && span.first <= revision) {
+        if (touchedKeys.has(key) && !changedKeys.has(key)) deferredKeys.set(key, revision)
         changedKeys.set(key, revision)
         found ??= { sourceRevision: revision - 1, lowest: key, highest: key }
         if (key < found.lowest) found.lowest = key
         if (key > found.highest) found.highest = key
-      } else if (span === undefined ? changedKeys.has(key) : found) touchedKeys.add(key)
+      } else if (span === undefined ? changedKeys.has(key) : found) {
+        touchedKeys.add(key)
+        deferredKeys.delete(key)
+      }
     }
   }
   if (found === undefined) return undefined
@@ -83,5 +93,6 @@ export async function planUndo(
       (current !== undefined && current.modRevision !== changedKeys.get(key)),
     source: historyAt(store, sourceRevision),
     sourceRevision,
+    deferredKeys,
   }
 }

@@ -1,4 +1,5 @@
 /** Plans `etcdctl restore --undo`. */
+import { keyListText } from '../../../../base/format/key-name.js'
 import { visibleText } from '../../../../base/format/visible-text.js'
 import { badArguments, CommandFailure } from '../../../../cli/command-failure.js'
 import type { KeyRange, KeyStore } from '../../../../key-restore/key-store.js'
@@ -29,9 +30,12 @@ export function parseRevisions(text: string): readonly RevisionSpan[] {
   )
 }
 
+const spansText = (spans: readonly RevisionSpan[]): string =>
+  spans.map(({ first, last }) => (first === last ? first : `${first}..${last}`)).join()
+
 /** `revision 7`, `revisions 7..9,12`. */
 export function revisionsText(spans: readonly RevisionSpan[]): string {
-  const text = spans.map(({ first, last }) => (first === last ? first : `${first}..${last}`)).join()
+  const text = spansText(spans)
   return `${/^\d+$/.test(text) ? 'revision' : 'revisions'} ${text}`
 }
 
@@ -61,10 +65,28 @@ export async function planUndoOf(
   const found = session.flags.isGiven('from')
     ? await (await import('./backup-history.js')).withBackupHistory(session, request, plan)
     : await plan()
-  if (found !== undefined) return found
+  if (found !== undefined) {
+    warnOfDeferredKeys(session, found, revisions)
+    return found
+  }
   throw new CommandFailure(
     `nothing to undo: ${revisionsText(revisions)} changed none of the selected keys. Check the ` +
       'revision with "etcdctl history", and whether the key needs --prefix',
+  )
+}
+
+/** The report cannot name such a key if it is missing both now and in the source. */
+function warnOfDeferredKeys(
+  { console }: Session,
+  { deferredKeys = new Map() }: UndoPlan,
+  revisions: readonly RevisionSpan[],
+): void {
+  const [earliest] = deferredKeys.values()
+  if (earliest === undefined) return
+  const later = spansText(revisions.filter(({ last }) => last >= earliest))
+  console.err(
+    'Warning: these keys were also written between the listed revisions, and are not reverted: ' +
+      `${keyListText([...deferredKeys.keys()])}. To revert them, repeat with --undo ${later}.\n`,
   )
 }
 

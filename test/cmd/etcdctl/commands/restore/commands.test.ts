@@ -152,6 +152,17 @@ test('an undo reverts only its revisions, and names the keys that it keeps', asy
     expect(await failure('restore', '--undo', revision)).toContain('compacted: add --from')
 })
 
+test('an undo of a list says how to revert a key that was written between its revisions', async () => {
+  const { must, run, keys } = await member()
+  await must('put', '/app/a', 'bad')
+  await must('put', '/app/b', 'good')
+  await must('del', '/app/b')
+  expect((await run(['restore', '--undo', '2,4'])).stderr).toMatch(/: \/app\/b\. .* --undo 4\.\n/)
+  await must('restore', '--undo', '4')
+  expect(await keys()).toBe('/app/b good')
+  expect((await run(['restore', '--undo', '2,4'])).stderr).not.toContain('/app/b')
+})
+
 test('after a compaction, backups show who deleted the keys, and undo it', async () => {
   const backupDir = temporaryDirectory()
   const backups = { backupInterval: '1s', backupRetention: 1000, backupLogInterval: '20ms' }
