@@ -3,6 +3,7 @@ import { writeAddress } from '../../data/address.js'
 import { shownName } from '../../data/keys/shown-name.js'
 import type { StatusResponse } from '../../member/messages.js'
 import { h, labelled, link, PLAIN_INPUT } from '../../page/elements.js'
+import { patch } from '../../page/patch.js'
 import { failureBox, type View, type ViewOptions } from '../../page/view.js'
 import { revisionOfTime } from './key-location.js'
 import { sessionWatchOf } from './session-watch.js'
@@ -55,11 +56,12 @@ async function startRevision(options: ViewOptions, typed: string): Promise<strin
 function leaderWarning({ page, signal }: ViewOptions): HTMLElement {
   const text = 'This member has no leader, so it receives no changes. '
   const more = link('Open the Cluster view', writeAddress('cluster'))
-  const warning = h('p', { class: 'state failure', role: 'alert', hidden: true }, text, more)
+  const warning = h('p', { class: 'state failure', role: 'alert' }, text, more)
+  const region = h('div')
   const read = async (): Promise<void> => {
     const { leader } = await page.calls.call<StatusResponse>('maintenance/status', {}, signal)
-    warning.hidden = leader !== undefined
+    patch(region, [leader === undefined && warning])
   }
   page.refresher.add({ signal, read, fail: () => undefined })
-  return warning
+  return region
 }

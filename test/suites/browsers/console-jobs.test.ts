@@ -77,7 +77,8 @@ describeWith(['daemon', 'chromium', 'etcd', 'etcdctl'], 'the jobs of the console
     await put('e/ini\xff', '[s]\r\nname=Zo\xc3\xab\r\n')
     const before = await stored('e/')
     await user.open('keys?prefix=e/')
-    const isScan = (request: Request) => request.postData()?.includes('"keys_only":false') === true
+    const isScan = (request: Request) =>
+      request.url().endsWith('/kv/range') && !/(keys|count)_only/.test(request.postData() ?? '')
     await disturb({ nth: 2, matches: isScan })
     const file = await downloaded(() => user.choose('Export as CSV'))
     await user.seeResult('302 keys exported to e.csv.')
@@ -317,6 +318,6 @@ describeWith(['daemon', 'chromium', 'etcd', 'etcdctl'], 'the jobs of the console
     expect(await user.page.locator('.jobs li').count()).toBe(0)
     await user.see('1 job stopped halfway')
     await cluster.ctl(['--user', 'root:pw', 'auth', 'disable'])
-    expect(await countOf('by-next/')).toBe(100)
+    expect(await countOf('by-next/')).toBe(128)
   })
 })

@@ -68,6 +68,8 @@ describeWith(['daemon', 'chromium', 'etcdctl'], 'every view of the console', () 
       }
       await page.setViewportSize({ width: 1280, height: 800 })
       expect.soft(await page.locator('main .state.failure').allInnerTexts(), view).toEqual([])
+      // The watch would list the keys of the next test, which are more than one cycle's tab stops.
+      if (view.startsWith('watch')) await page.getByRole('button', { name: 'Stop' }).click()
     }
     expect(complaints).toEqual([])
   }

@@ -257,7 +257,8 @@ describeWith(['daemon', 'chromium', 'etcdctl'], 'the views of the console', () =
     await tab.see('Watching since')
     await asRoot('put', 'd/before', '')
     await tab.see('d/before')
-    await own.kill()
+    // After a crash, the member could replay the login from its WAL, and keep the token.
+    await own.stop()
     await asRoot('put', 'd/down', '')
     own.start()
     await tab.see('The session of root has ended')
