@@ -57,7 +57,7 @@ interface LiveKeysOptions extends Omit<LiveOptions, 'load' | 'intervalMs'> {
 
 /** Like `live`, for content that depends on many keys. It scans them only after a write. */
 export function liveKeys(options: LiveKeysOptions): void {
-  const { page, signal, prefix, revision, isSerializable, scan, scanMsMax = 1000 } = options
+  const { page, signal, region, prefix, revision, isSerializable, scan, scanMsMax = 1000 } = options
   const reader = new KeyReader({ calls: page.calls, signal, isSerializable })
   let last: { revision: string; startMs: number; endMs: number } | undefined
   let content: readonly Child[] = []
@@ -69,7 +69,11 @@ export function liveKeys(options: LiveKeysOptions): void {
       return [warning(text, button('Read again', refresh)), ...content]
     }
     const startMs = Date.now()
-    content = await scan()
+    const scanned = await scan()
+    signal.throwIfAborted()
+    // `patch` takes the new nodes apart, so only the nodes on the page can be shown again.
+    patch(region, scanned)
+    content = [...region.childNodes]
     last = { revision: now, startMs, endMs: Date.now() }
     return content
   }

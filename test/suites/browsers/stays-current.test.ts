@@ -218,6 +218,17 @@ describeWith(['daemon', 'chromium', 'etcdctl'], 'the views of the console', () =
     await user.see('New password for root')
   })
 
+  test('a poll that finds no write keeps the rows of the last count', async () => {
+    await user.open('space?prefix=rows/&on=1')
+    await user.see('0 keys use')
+    await other.put('rows/a/key')
+    await user.see('1 key uses')
+    await other.put('rows/b/key')
+    await user.see('2 keys use')
+    for (let poll = 0; poll < 2; poll++) await user.page.waitForResponse(/kv\/range$/)
+    expect(await user.page.getByRole('link', { name: /^rows\// }).count()).toBe(2)
+  })
+
   test('a watch continues in other views', async () => {
     await user.open('watch?prefix=back/')
     await user.see('Watching since')
