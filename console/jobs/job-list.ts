@@ -1,10 +1,12 @@
 /** The jobs of a session. This module does not depend on the DOM. */
 
 import { failureText } from '../../src/base/failure-text.js'
-import type { KeyRange } from '../../src/key-restore/key-store.js'
+import { isInRange, type KeyRange } from '../../src/key-restore/key-store.js'
 import type { RevisionSpan } from '../../src/key-restore/undo.js'
 import { spansOf } from '../../src/key-restore/undo.js'
 import { withNextStep } from '../data/next-steps.js'
+import { fingerprintOf } from '../member/bulk/job-undo.js'
+import type { GuardedChange } from '../member/guarded-writer.js'
 import type { Calls } from '../member/lost-response.js'
 import { RepeatingCalls } from '../member/lost-response.js'
 import { ignoringErrors } from '../member/saved-login.js'
@@ -25,7 +27,7 @@ export interface JobContext {
   /** `share` is between 0 and 1. */
   progress(text: string, share?: number): void
   /** Records that a transaction has written keys in this range, which makes the job undoable. */
-  record(range: KeyRange, revision: number): void
+  record(range: KeyRange, revision: number, changes?: readonly GuardedChange[]): void
 }
 
 /** A button after the result of a job, or a link if `action` is an address. */
@@ -43,6 +45,8 @@ export interface Job {
 export interface JobWrites {
   readonly range: KeyRange
   revisions: readonly RevisionSpan[]
+  /** Of a write in the last revision. A restored cluster reuses the revisions, and even its ID. */
+  fingerprint: string
 }
 
 /** A job in the list. An entry from before a reload has no next steps. */
@@ -157,12 +161,17 @@ export class JobList {
       if (!signal.aborted)
         this.#update(entry, { text, share: Number.isFinite(share) ? share : entry.share })
     }
-    const record = (range: KeyRange, revision: number): void => {
+    const record: JobContext['record'] = (range, revision, changes = []) => {
+      const fingerprint = fingerprintOf(
+        changes.find(({ key, value }) => value !== undefined && isInRange(key, range)),
+      )
       const known = entry.writes.find(
         (one) => one.range.key === range.key && one.range.end === range.end,
       )
-      if (known === undefined) entry.writes.push({ range, revisions: spansOf([revision]) })
+      if (known === undefined)
+        entry.writes.push({ range, revisions: spansOf([revision]), fingerprint })
       else known.revisions = spansOf([...known.revisions, revision])
+      if (known?.revisions.at(-1)?.last === revision) known.fingerprint = fingerprint
     }
     const onWait = (failure: unknown): void => progress(`Retrying: ${failureText(failure)}`)
     const calls = new RepeatingCalls(session.calls, { signal, onWait })

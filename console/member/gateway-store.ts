@@ -42,7 +42,7 @@ export const gatewayReader = (calls: Calls): RangeReader => ({
 /** `onCommit` receives the revision of each transaction that was applied. */
 export function gatewayStore(
   calls: RepeatingCalls,
-  onCommit?: (revision: number) => void,
+  onCommit?: (revision: number, changes: readonly GuardedChange[]) => void,
 ): KeyStore {
   return {
     ...gatewayReader(calls),
@@ -50,9 +50,10 @@ export function gatewayStore(
     get: async (keys) =>
       (await new KeyReader({ calls }).getAll(keys)).map((found) => found && entryOf(found)),
     async commit(writes) {
-      const revision = await new GuardedWriter(calls).commit(writes.map(changeOf))
+      const changes = writes.map(changeOf)
+      const revision = await new GuardedWriter(calls).commit(changes)
       if (revision === undefined) return undefined
-      onCommit?.(Number(revision))
+      onCommit?.(Number(revision), changes)
       return Number(revision)
     },
     bytesOf: bytesOfWrite,

@@ -14,7 +14,7 @@ export interface BulkOptions {
   readonly signal: AbortSignal
   readonly onProgress: (done: number) => void
   /** Receives the revision of each transaction that was applied. */
-  readonly onCommit?: (revision: number) => void
+  readonly onCommit?: (revision: number, changes?: readonly GuardedChange[]) => void
 }
 
 /** The change of one key. A move deletes its `source` in the same transaction. */
@@ -52,7 +52,7 @@ export async function writeSteps(
       countMax,
       onWritten(steps, revision) {
         last = steps.at(-1)?.key
-        onCommit?.(revision)
+        onCommit?.(revision, steps)
         onProgress(writer.written)
       },
       onRejected(steps, cause) {

@@ -171,6 +171,29 @@ describeWith(['daemon', 'chromium', 'etcdctl'], 'the undo of the console', () =>
     await user.seeResult('0 keys restored, and 1 newer key deleted.')
   })
 
+  test('a cluster in which other clients have written the same revisions rejects the undo', async () => {
+    const member = cluster.member('ours1')
+    const recreate = async () => {
+      await member.stop()
+      member.wipe()
+      member.start()
+      await cluster.leader()
+    }
+    await recreate()
+    const buffer = Buffer.from('key,value\nsame,mine\n')
+    await user.open('import')
+    await user.page.getByLabel('File').setInputFiles({ name: 'a.csv', mimeType: '', buffer })
+    await user.press('Preview')
+    await user.press('Write 1 key')
+    await user.seeResult('1 key written.')
+    await recreate()
+    await other.put('same', 'theirs')
+    await user.page.reload()
+    await user.press('Undo…')
+    const outcome = user.page.getByText(/Undo the changes to|cannot be undone/)
+    expect(await outcome.innerText()).toContain('The job cannot be undone')
+  })
+
   test('a preview names a key that exceeds the low limit', async () => {
     const buffer = Buffer.from(`key,value\nlarge,${'x'.repeat(300_000)}\n`)
     await user.open('import')

@@ -61,7 +61,7 @@ export const bulkOptions = (
   ...job,
   onProgress: (done) =>
     job.progress(`${countText(done)} of ${countOf(count, 'key')} ${verb}…`, done / count),
-  onCommit(revision) {
-    for (const range of ranges) job.record(range, revision)
+  onCommit(revision, changes) {
+    for (const range of ranges) job.record(range, revision, changes)
   },
 })

@@ -98,9 +98,9 @@ export async function restoreKeys(options: ViewOptions, past: PastKeys): Promise
 export async function undoJob(page: Page, { title, writes }: JobEntry): Promise<void> {
   const options = outsideViews(page)
   const previewed = await preview(options, async (store) => {
-    const plans: (UndoPlan | undefined)[] = []
+    const plans: UndoPlan[] = []
     for (const one of writes) plans.push(await planJobUndo(one, store, page.calls, options.signal))
-    return plans.filter((plan) => plan !== undefined)
+    return plans
   })
   if (previewed === undefined) return
   const { plans, report } = previewed
@@ -173,7 +173,7 @@ function restorationJob(page: Page, { title, isUndo, plans }: Restoration): Job 
       canContinue = false
       try {
         for (const plan of plans) {
-          const store = gatewayStore(calls, (revision) => record(plan.range, revision))
+          const store = gatewayStore(calls, (...commit) => record(plan.range, ...commit))
           const source = historyAt(store, plan.sourceRevision)
           reports.push(await runRestore({ ...plan, store, source }, { signal, onProgress }))
           // The undo of a move must not delete targets whose sources it has failed to recreate.

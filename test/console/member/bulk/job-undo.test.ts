@@ -1,7 +1,7 @@
 // Goal: an undo reads the history to its end, and stays safe if silence hides an event. Method: a
 // scripted watch on a job that wrote revision 5, in a cluster that is at revision 9.
 import { afterEach, beforeEach, expect, test, vi } from 'vitest'
-import { planJobUndo } from '../../../../console/member/bulk/job-undo.js'
+import { fingerprintOf, planJobUndo } from '../../../../console/member/bulk/job-undo.js'
 import type { KeyStore } from '../../../../src/key-restore/key-store.js'
 
 beforeEach(() => void vi.useFakeTimers())
@@ -17,7 +17,8 @@ async function planAfter(...responses: object[]): Promise<unknown> {
     await new Promise((_, reject) => signal.addEventListener('abort', () => reject(signal.reason)))
   }
   const store = { range: async () => ({ revision: 9 }) } as unknown as KeyStore
-  const writes = { range: { key: 'a', end: 'b' }, revisions: [{ first: 5, last: 5 }] }
+  const fingerprint = fingerprintOf({ key: 'a', value: '' })
+  const writes = { range: { key: 'a', end: 'b' }, revisions: [{ first: 5, last: 5 }], fingerprint }
   const calls = { watch, requestProgress: () => undefined }
   const planning = planJobUndo(writes, store, calls, new AbortController().signal).catch(String)
   await vi.runAllTimersAsync()
