@@ -7,6 +7,7 @@ import type { Event } from '../../../wire/mvccpb.js'
 import * as rpc from '../../../wire/rpc.js'
 import type { KeyNamespace } from '../upstream/key-namespace.js'
 import { type Caller, userOf } from '../upstream/upstream.js'
+import { ResponseBatcher } from './response-batcher.js'
 import { SharedEvents } from './shared-events.js'
 
 /** The watch id of the response to a progress request. */
@@ -112,18 +113,19 @@ export class WatchBroadcast {
   }
 
   async #follow(watch: Watch): Promise<void> {
+    const batcher = new ResponseBatcher((response) => this.#receive(response))
     try {
       const created = await watch.created()
       if (!created.canceled) this.#receive(created)
       for await (const response of watch) {
-        this.#receive(response)
+        batcher.add(response)
         // Drop the events, because the suspended loop retains the response until the next response,
         // which may never come.
         Object.assign(response, { events: [] })
       }
     } catch (error) {
       const cancelReason = ClientError.from(error).message
-      this.#receive(rpc.WatchResponse.create({ canceled: true, cancelReason }))
+      batcher.add(rpc.WatchResponse.create({ canceled: true, cancelReason }))
     }
   }
 

@@ -48,7 +48,8 @@ class PlayedWatch {
     const response = rpc.WatchResponse.create({ ...init, header })
     if (response.created) this.#onCreated(response)
     if (!response.created || response.canceled) this.#responses.push(response)
-    await turn()
+    // Events are forwarded one iteration after they have arrived.
+    await turn().then(turn)
   }
 }
 
